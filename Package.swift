@@ -48,9 +48,9 @@ func product(_ name: String, _ targets: [String]) -> Product {
 
 /// The files of the page's script; `Page.swift` joins them.
 let pageScripts = [
-  "card", "changes", "commands", "csv", "dataset", "elements", "files", "filters", "folders", "history", "hub", "list",
-  "main", "model", "nodes", "pictures", "place", "record", "refresh", "requests", "schema", "status", "timeline",
-  "trash", "versions", "words",
+  "card", "changes", "commands", "conflicts", "csv", "dataset", "elements", "files", "filters", "folders", "history",
+  "hub", "list", "main", "model", "nodes", "pictures", "place", "record", "refresh", "requests", "schema", "status",
+  "timeline", "trash", "versions", "words",
 ]
 
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.
@@ -189,11 +189,12 @@ let package = Package(
       ]),
     library("Service/Node/NodeCore", ["Corestore", "Hyperdrive", "Protomux", "Replication", "Registry"]),
     library("Service/Node/ModelReplicas", ["NodeCore"]),
+    library("Service/Node/Conflicts", ["NodeCore", heap]),
     library("Service/Node/RegistryNode", ["ModelReplicas", "QueryExecutor"]),
     library(
       "Service/Node/NodeServer",
-      ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging, systemPackage]),
-    library("Service/Node/NodeAdmin", ["RegistryClient", "RegistryNode"]),
+      ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", "Conflicts", logging, systemPackage]),
+    library("Service/Node/NodeAdmin", ["RegistryClient", "RegistryNode", "Conflicts"]),
     library("Service/Node/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
     library("Service/Web/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
     library("Service/Backups", ["HypercoreArchive", "Models", "NodeAdmin"]),
@@ -210,6 +211,7 @@ let package = Package(
       dependencies: [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "QueryIndex", "HTTP",
+        "Conflicts",
       ], path: "Sources/Service/Web/RegistryHTTP",
       resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css")]
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),

@@ -54,6 +54,18 @@ class Records(Case):
         self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0", "1:0"))
         self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0"))
 
+    def test_a_lost_write_is_listed(self) -> None:
+        def listed(**lost: list[str]) -> Entry:
+            return entry("conflicts", 101, 100, 100, lost={"refused": [], "replaced": [], **lost})
+
+        refused = [FIRST, entry("put", 2, 0, 1, "stored", expect=None), order("1:0")]
+        self.passes(*refused, listed(refused=["2:0"]))
+        self.fails("conflicts", *refused, listed())
+        self.fails("conflicts", *refused, listed(refused=["1:0", "2:0"]))
+        replaced = [entry("episode", 3, -1, 4, minority=["n1"]), entry("put", 1, 0, 1, "stored"), SECOND, order("2:0", "1:0")]
+        self.passes(*replaced, listed(replaced=["2:0"]))
+        self.fails("conflicts", *replaced, listed())
+
     def test_only_a_fresh_read_must_be_current(self) -> None:
         self.fails("linearizable", FIRST, SECOND, read(4, 5, "1:0"), order("1:0", "2:0"))
         self.fails("linearizable", FIRST, read(4, 5, None), order("1:0"))

@@ -20,6 +20,12 @@ extension AbLinearize: ToolHelp {
     Wait until everything is signed:
       ab-linearize status --wait-indexed --timeout 2m
     """,
+    "conflicts": """
+    List the writes that were lost, as after a partition:
+      ab-linearize conflicts
+    Save the replaced ones as requests, to choose some and send them again:
+      ab-linearize conflicts --kind replaced --requests >again.jsonl
+    """,
     "explain": """
     Find out which write to record 1 of the collection orders has won:
       ab-linearize explain --record orders 1

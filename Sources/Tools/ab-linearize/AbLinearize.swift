@@ -9,7 +9,10 @@ struct AbLinearize: ToolCommand {
     discussion:
       "A base is a set of such logs; every database is one. A view is a log that is computed from their order.",
     version: Version.current,
-    subcommands: [OrderCommand.self, StatusCommand.self, ExplainCommand.self, GraphCommand.self, FollowCommand.self],
+    subcommands: [
+      OrderCommand.self, StatusCommand.self, ConflictsCommand.self, ExplainCommand.self, GraphCommand.self,
+      FollowCommand.self,
+    ],
     groupedSubcommands: [
       CommandGroup(
         name: "Classic Autobase",

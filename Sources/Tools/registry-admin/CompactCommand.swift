@@ -129,6 +129,9 @@ extension CompactCommand: CompactionHost {
     case .trash(let count, let name):
       Messages.warning("the trash still holds the records and files of \(counted(count, "deletion")), such as \(name)")
       Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
+    case .conflicts(let count):
+      Messages.warning("the history to delete holds \(counted(count, "conflict")), which this node then cannot show")
+      Messages.hint("to keep the lost writes, first save the output of `ab-linearize conflicts --json`")
     case .unsignedChanges:
       Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
     }

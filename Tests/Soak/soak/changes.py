@@ -1,4 +1,4 @@
-"""The signed changes of a run. They are collected on the way, since a compaction takes them from the nodes."""
+"""The signed changes and conflicts of a run. They are collected on the way, since a compaction takes them from the nodes."""
 
 from collections import defaultdict
 from typing import Any
@@ -12,6 +12,17 @@ class Changes:
         self.length = 0  # of the view, up to which all changes are known
         self.values: dict[str, list[str | None]] = defaultdict(list)
         self.patched: dict[str, list[dict[str, Any]]] = defaultdict(list)  # whole records
+        self.conflicts: dict[str, set[str]] = {"refused": set(), "replaced": set()}  # the values of the lost writes
+
+    def collect_conflicts(self) -> None:
+        cluster = self.cluster
+        for node in cluster.nodes:
+            result = cluster.processes.run(cluster.tools, "ab-linearize", "conflicts", "--json", "--store", node.store, limit=120)
+            for conflict in result.lines() if result.status == 0 else []:
+                request = conflict["lost"]["operation"]["request"]
+                for record in [change.get("record", {}) for change in request.get("changes", [{"record": request}])]:
+                    if value := record.get("description"):
+                        self.conflicts[conflict["kind"]].add(value if isinstance(value, str) else value["set"])
 
     def collect(self, length: int = 0) -> bool:
         """Takes what the nodes have signed since, and says whether that reaches the length."""

@@ -52,15 +52,44 @@ def reads(entries: Entries) -> Iterator[str]:
         yield from order.wrong_reads()
 
 
-def nothing_lost(entries: Entries) -> Iterator[str]:
-    """Acknowledged writes take effect, in the order of their node. A lost disk takes only what was not signed."""
+def on_lost_disks(entries: Entries) -> set[int]:
+    """The writes that may have gone with a disk, since they were not signed."""
     excused: set[int] = set()
     for loss in of(entries, "loss"):
         writes = [entry for entry in of(entries, *WRITES) if entry.node == loss.node]
         signed = max((entry.start for entry in writes if entry.outcome == "done"), default=0)
         excused |= {entry.id for entry in writes if entry.outcome == "stored" and entry.end >= signed}
+    return excused
+
+
+def nothing_lost(entries: Entries) -> Iterator[str]:
+    """Acknowledged writes take effect, in the order of their node. A lost disk takes only what was not signed."""
+    excused = on_lost_disks(entries)
     for order in orders(entries):
         yield from order.lost(excused)
+
+
+def conflicts(entries: Entries) -> Iterator[str]:
+    """An acknowledged write took effect or is listed, and so is a signed one that a put from a minority has replaced."""
+    excused = on_lost_disks(entries)
+    # A compaction during a partition erases the replaced write before the conflict arises.
+    episodes = [episode for episode in of(entries, "episode") if "compact" not in episode.key]
+    for listed in of(entries, "conflicts"):
+        refused, replaced = ({writer(value) for value in listed.data["lost"][kind]} for kind in ("refused", "replaced"))
+        for order in orders(entries):
+            for write in of(order.entries, "put", "patch"):
+                if write.id not in order.places:
+                    if write.outcome in ("done", "stored") and write.id not in refused and write.id not in excused:
+                        yield f"took no effect, and is not listed: {write}"
+                    continue
+                if write.id in refused and write.node:
+                    yield f"took effect, and is listed as refused: {write}"
+                before = order.values[order.places[write.id] - 1]
+                loser = order.writes.get(writer(before)) if before else None
+                if loser and loser.outcome == "done" and loser.id not in replaced and "expect" not in write.data and any(
+                        write.node in episode.data["minority"] and episode.start < loser.start and write.end < episode.end
+                        and loser.end < episode.end for episode in episodes) and write.outcome == "stored":
+                    yield f"was replaced unseen, and is not listed: {loser}\n    by {write}"
 
 
 def patches(entries: Entries) -> Iterator[str]:
@@ -197,6 +226,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "linearizable": linearizable,
     "reads": reads,
     "nothing-lost": nothing_lost,
+    "conflicts": conflicts,
     "patches": patches,
     "minority": minority,
     "downloads": downloads,

@@ -236,6 +236,7 @@ def compact(episode: Episode) -> Iterator[None]:
     if episode.random.random() < 0.5 and "lost" not in episode.harmed.values():
         nodes, kept = [episode.random.choice(nodes)], 0
     for node in nodes:
+        episode.changes.collect_conflicts()
         episode.changes.collect()
         cluster.attempt(node, "compact", "--keep-changes", str(kept), "--yes", "--timeout", "5s", strict=True)
     yield

@@ -213,6 +213,8 @@ class Run:
         length = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store).lines()[0]["signedLength"]
         cluster.wait("recovery", None, "all changes are known", lambda: self.changes.collect(length))
         self.history.note("order", node.name, values=self.changes.values, patched=self.changes.patched)
+        self.changes.collect_conflicts()
+        self.history.note("conflicts", lost={kind: sorted(values) for kind, values in self.changes.conflicts.items()})
         self.followers.compare()
         self._get_each_version()
         if cluster.scenario.lose_all:

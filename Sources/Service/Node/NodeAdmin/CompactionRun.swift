@@ -1,4 +1,5 @@
 import Autobase
+import Conflicts
 import Corestore
 import Glibc
 import Hypercore
@@ -14,10 +15,11 @@ package struct CompactionRun {
     case keepStates(from: UInt64)
   }
 
-  /// Something that the operator may expect to be erased, but that stays.
+  /// Something that stays, or goes, although the operator may not expect that.
   package enum Caution {
     case trash(count: Int, newestName: String)
     case unsignedChanges
+    case conflicts(count: Int)
   }
 
   package enum Failure: Error {
@@ -75,6 +77,7 @@ package struct CompactionRun {
     guard var plan = try makePlan(node) else {
       return CompactionReport(cut: try node.look { try node.base.view(RegistryView.name).cut })
     }
+    if let count = try? conflictCount(erasedBy: plan), count > 0 { host.notice(.conflicts(count: count)) }
     if isDryRun { return CompactionReport(cut: plan.cut, blockCount: try plan.blockCount()) }
     try host.confirm(plan.cut)
     var (count, hasRoom) = (0, true)
@@ -123,6 +126,13 @@ package struct CompactionRun {
       host.notice(.trash(count: trash.count, newestName: newest.name))
     }
     if erasesReplies, (try? node.look(node.hasUnsignedChanges)) == true { host.notice(.unsignedChanges) }
+  }
+
+  private func conflictCount(erasedBy plan: Compaction) throws -> Int {
+    let order = try StoredSignedOrder(node.store, node.look { try StoredSignedOrder.Extent(node.base) })
+    // Freeing stale blocks gives up all earlier states.
+    return try ConflictIndex.read(in: directory)
+      .count(in: order, needingStatesBefore: plan.staleCount > 0 ? .max : plan.cut.state)
   }
 
   private func makePlan(_ node: RegistryNode) throws -> Compaction? {

@@ -29,10 +29,10 @@ package func replaceStateFile(_ path: String, with bytes: [UInt8]) -> Bool {
 /// The beginning of a small file that another process may have written; nil unless it is a regular file.
 ///
 /// - Parameter time: the file counts only if it was written after this moment, in seconds since 1970.
-package func readStateFile(_ path: String, writtenAfter time: Int = .min) -> [UInt8]? {
+package func readStateFile(_ path: String, writtenAfter time: Int = .min, limit: Int = 2_000) -> [UInt8]? {
   guard case let file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0 else { return nil }
   defer { close(file) }
-  var (status, bytes) = (stat(), [UInt8](repeating: 0, count: 2_000))
+  var (status, bytes) = (stat(), [UInt8](repeating: 0, count: limit))
   guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mtim.tv_sec > time,
     case let count = read(file, &bytes, bytes.count), count >= 0
   else { return nil }

@@ -50,6 +50,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
     router.mirrorFigures = { hub.mirrorFigures }
+    router.conflicts = { [watcher = host.conflicts] in watcher?.index }
     router.index = { [index = host.index] in index.index(at: $0) }
     let handler = HTTPHandler(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in

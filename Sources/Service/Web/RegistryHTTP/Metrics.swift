@@ -74,6 +74,9 @@ enum Metrics {
     metrics.add("problems", "Why an operator must act.", reasons(status.problems))
     metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
     metrics.add("ready", "Whether /ready answers with 200.", status.obstacles.isEmpty ? 1 : 0)
+    metrics.add(
+      "conflicts_total", "Writes that were stored, and then refused, or replaced by one that had not seen them.",
+      [([("kind", "refused")], status.conflicts.refused), ([("kind", "replaced")], status.conflicts.replaced)])
     let copies = status.live?.copies
     metrics.add("versions", "Versions of models.", copies?.versionCount ?? 0)
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)

@@ -15,6 +15,7 @@ enum Resource {
   case drive(String)
   case changes
   case status
+  case conflicts
   case peers
   case health
   case ready
@@ -40,6 +41,8 @@ enum Resource {
       self = .call(try path.text(of: path.rest))
     } else if path.first == "outcome", path.rest.count == 2 {
       self = .outcome(writer: path.rest[0], length: path.rest[1])
+    } else if path.first == "status", path.rest == ["conflicts"] {
+      self = .conflicts
     } else if path.rest.isEmpty, let found = Self.plain.first(where: { $0.key == path.first }) {
       self = found.value
     } else {
@@ -55,7 +58,12 @@ enum Resource {
     }
     let nameCount = try path.text(of: [path.first]).hasPrefix("@") ? 1 : 0
     let name = try path.text(of: [path.first] + path.rest.prefix(nameCount))
-    guard let collection = definition.collection(name) else { return nil }
+    guard let collection = definition.collection(name) else {
+      // A collection of this name keeps its route.
+      guard name == "conflicts", path.rest.isEmpty else { return nil }
+      self = .conflicts
+      return
+    }
     let form = RecordForm(collection: collection, path: "/" + name)
     let rest = Array(path.rest.dropFirst(nameCount))
     var key: [String] = []
@@ -78,7 +86,7 @@ enum Resource {
       let record = ([list] + collection.key.map { $0.path.uppercased() }).joined(separator: "/")
       return [list, record, record + "/history"]
     }
-    let own = plain.map { "/" + $0.key } + ["/outcome/WRITER/LENGTH", "/calls/METHOD"]
+    let own = plain.map { "/" + $0.key } + ["/status/conflicts", "/outcome/WRITER/LENGTH", "/calls/METHOD"]
     return (definition?.isRegistry == true ? EntryPaths.paths : []) + ofCollections + own
   }
 
@@ -110,6 +118,7 @@ enum Resource {
     case .history: try Parameters(given, known: ["limit", "before", "versions", Self.consistency])
     case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
     case .changes: try Parameters(given, known: ChangeFeed.parameters)
+    case .conflicts: try Parameters(given, known: ConflictList.parameters)
     case .record, .call: try Parameters(given, known: ["wait", Self.consistency])
     default: try Parameters([], known: [])
     }

@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+package import Conflicts
 public import HTTP
 import JSON
 package import QueryIndex
@@ -13,6 +14,7 @@ public struct Router: Sendable {
 
   package var index: IndexSource?
   package var mirrorFigures: @Sendable () -> MirrorFigures? = { nil }
+  package var conflicts: @Sendable () -> ConflictIndex? = { nil }
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
@@ -140,6 +142,7 @@ public struct Router: Sendable {
       let feed = try ChangeFeed(request, query, consistency) { try observer.node.definition() }
       return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
     case .status: return status
+    case .conflicts: return try ConflictList(query).step(conflicts() ?? ConflictIndex())
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
     case .ready: return readiness(request, target)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autobase
 import AutobaseClassic
+import Conflicts
 import GraphDrawing
 import JSON
 import ToolKit

@@ -1,5 +1,6 @@
 import ByteCoding
 import CompactEncoding
+import Conflicts
 import JSON
 import Registry
 import ToolKit
@@ -60,12 +61,29 @@ struct NamedRecord {
 
   func change(in write: LoggedWrite) -> Change? { write.changes?.first { (try? $0.target()) == target } }
 
-  /// Whether an operation is about this record. For a program, that is taken to be so if its request has the key's values.
+  /// An operation without its changes of other records, which are only counted.
+  func operation(of write: LoggedWrite) -> ShownOperation? {
+    guard let (name, request) = definition.shown(write.message) else { return nil }
+    guard let count = write.changes?.count, count > 1, let own = try? change(in: write)?.json(),
+      var part = request.object
+    else { return ShownOperation(name: name, request: request) }
+    (part["changes"], part["otherChanges"]) = ([own], .integer(Int64(count - 1)))
+    return ShownOperation(name: name, request: .object(part))
+  }
+
+  /// Whether an operation is about this record. For a program, that is taken to be so if its request has the key's
+  /// values. A number may be any amount, so it counts only under a name like that of its field or collection.
   func isNamed(by write: LoggedWrite) -> Bool {
-    func values(_ json: JSON) -> [JSON] { (json.array ?? json.object?.map { $1 })?.flatMap(values) ?? [json] }
+    func values(_ json: JSON, _ name: String = "") -> [(name: String, value: JSON)] {
+      json.array?.flatMap { values($0, name) } ?? json.object?.flatMap { values($1, $0.lowercased()) } ?? [(name, json)]
+    }
     switch write.operation {
     case .program(let program, let request):
-      return values(json).allSatisfy(values((try? definition.json(request, of: program)) ?? .null).contains)
+      let given = values((try? definition.json(request, of: program)) ?? .null)
+      return values(json).allSatisfy { field, value in
+        let namesakes = given.filter { $0.name == field || $0.name.hasPrefix(collection.name) }
+        return (namesakes.isEmpty && value.string != nil ? given : namesakes).contains { $0.value == value }
+      }
     case .model(let operation):
       return collection.isEntries && [.moveRefs, .renameModel, .undelete, .showMain].contains(operation.kind)
         && operation.names.containsExactly(key["name"].string ?? "")

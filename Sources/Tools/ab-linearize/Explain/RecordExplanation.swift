@@ -1,4 +1,5 @@
 import Autobase
+import Conflicts
 import GraphDrawing
 import JSON
 import Registry

@@ -1,6 +1,7 @@
 import Autobase
 import ByteCoding
 import CompactEncoding
+import Conflicts
 import Hyperbee
 import Hypercore
 import JSON
@@ -41,7 +42,7 @@ struct RecordWrites {
     var isExact = true
     let view = try labels.forEachBatch(of: history, before: history.entries.count) { batch, effect, effects in
       if case .applied(_, _?) = effect { isExact = false }
-      let all = LoggedWrite.all(in: batch, record.definition)
+      let all = LoggedWrite.all(in: batch.map { ($0.node, $0.value) }, record.definition)
       take(all.filter { $0.isProgram || record.isNamed(by: $0) }, effect, effects.view)
       if writes.count / 2 > limit { writes = writes.suffix(limit) }
     }
@@ -75,6 +76,7 @@ struct RecordWrites {
       if named.isEmpty, let states, states.before == states.after { return }
       var outcome = write.outcome(effect, in: view)
       var changes = outcome.kind == .applied
+      if changes, write.isProgram, let states, states.before == states.after { continue }
       if outcome.kind == .unknown { doubt = outcome.reason }
       if changes, let states, states.before == states.after, named.count == 1 || record.change(in: write) == nil {
         let isSpared = write.seen != nil && record.change(in: write)?.kind == .delete && !states.after.isNull
@@ -88,17 +90,18 @@ struct RecordWrites {
       {
         (outcome.reason, changes) = (Self.unchanged, false)
       } else if changes, states == nil, write.changes == nil || write.seen != nil {
-        (changes, doubt) = (false, "the records at place \(write.place) are not known here")
+        (changes, doubt) = (false, "the records at place \(place(of: write)) are not known here")
       }
       if changes { last = record.change(in: write) }
       if changes || !named.isEmpty { add(write, outcome, changes: changes) }
     }
   }
 
+  private func place(of write: LoggedWrite) -> Int { history.position(write.node) ?? 0 }
+
   private mutating func add(_ logged: LoggedWrite, _ outcome: WriteOutcome, changes: Bool) {
     let write = Write(
-      number: count, node: logged.node, place: logged.place,
-      operation: record.definition.shown(logged.message).map { ShownOperation(name: $0.name, request: $0.request) },
+      number: count, node: logged.node, place: place(of: logged), operation: record.operation(of: logged),
       outcome: outcome, rival: (winner ?? writes.last)?.place)
     if changes {
       if let old = writes.lastIndex(where: { $0.number == lastChange?.number }) { writes[old].replacedBy = write.node }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Conflicts
 import GraphDrawing
 import ToolKit
 

@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import Conflicts
 import GraphDrawing
 import JSON
 import ToolKit

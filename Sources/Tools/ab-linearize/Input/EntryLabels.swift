@@ -1,6 +1,7 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Conflicts
 import JSON
 import Registry
 
@@ -37,13 +38,15 @@ final class EntryLabels {
     return source
   }
 
+  func logs() throws -> OpenLogs { try source().logs }
+
   /// Nil for a base that is no database.
   func definition() throws -> Definition? { try source().operations.definition }
 
   /// Visits the atomic batches that begin before a place, and returns the database after them.
   @discardableResult
   func forEachBatch(
-    of history: OrderHistory, before end: Int, _ body: ([OrderPlace], BatchEffect, any OrderEffects) -> Void
+    of history: OrderHistory, before end: Int, _ body: ([OrderPlace], BatchEffect, any OrderEffects) throws -> Void
   ) throws -> DatabaseView {
     let logs = try source().logs
     let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
@@ -59,7 +62,7 @@ final class EntryLabels {
             index: UInt64(index), isIndexed: index < history.indexedCount, node: entry.node, batch: entry.batch,
             value: value, record: nil))
         guard entry.batch <= 1 else { continue }
-        body(batch, effects.next(batch), effects)
+        try body(batch, effects.next(batch), effects)
         batch = []
       }
       return effects.view

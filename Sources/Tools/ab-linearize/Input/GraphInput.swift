@@ -44,7 +44,7 @@ struct GraphInput: ParsableArguments {
   /// Opens the logs, and computes the order by votes if it is needed.
   ///
   /// - Parameter keptBytes: the number of bytes kept of each value.
-  func order(keptBytes: Int) throws -> DrawnOrder {
+  func order(keptBytes: Int, warnsOfStart: Bool = true) throws -> DrawnOrder {
     let opened = causal ? nil : try sources.openBase()
     if let opened, opened.isKept {
       try refuseCausalOptions()
@@ -59,7 +59,7 @@ struct GraphInput: ParsableArguments {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
         }
         indexers.warn()
-        warnOfLateStart(at: order.systemLength)
+        if warnsOfStart { warnOfLateStart(at: order.systemLength) }
         let labels = EntryLabels(logs, isKnown: !indexers.isUnknown, place: order.position)
         return .history(order, isKnown: !indexers.isUnknown, labels: labels)
       }

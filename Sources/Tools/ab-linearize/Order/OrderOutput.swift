@@ -1,5 +1,6 @@
 import Autobase
 import AutobaseClassic
+import Conflicts
 import GraphDrawing
 import HypercoreCrypto
 import JSON

@@ -1,4 +1,5 @@
 import Autobase
+import Conflicts
 import Registry
 
 /// Tells what the atomic batches of an order do to a database. It must get all of them, in their order.
@@ -8,10 +9,12 @@ protocol OrderEffects: AnyObject {
   func next(_ batch: [OrderPlace]) -> BatchEffect
 }
 
-enum BatchEffect {
-  case unknown(because: String)
-  /// Its writer was no member.
-  case skipped
-  /// - Parameter doubt: why the records in these blocks of the view need not be those of the nodes.
-  case applied(blocks: Range<UInt64>, doubt: String?)
+extension OrderEffects {
+  /// The outcomes of the log entries of an atomic batch, as far as they hold writes.
+  func outcomes(of batch: [OrderPlace], _ effect: BatchEffect, _ definition: Definition) -> [Checkout: WriteOutcome] {
+    Dictionary(grouping: LoggedWrite.all(in: batch.map { ($0.node, $0.value) }, definition), by: \.node)
+      .compactMapValues { writes in
+        WriteOutcome(writes.map { $0.outcome(effect, in: view) })
+      }
+  }
 }

@@ -1,4 +1,5 @@
 import Autobase
+import Conflicts
 import Registry
 
 /// The effects that a node has stored. Reading them needs no programs, and little memory.

@@ -1,4 +1,6 @@
 import Autobase
+import ByteCoding
+import Conflicts
 import Hypercore
 import Registry
 import RegistryToolKit
@@ -27,6 +29,8 @@ final class ReplayedEffects: OrderEffects {
     doubt = isKnown ? nil : "these logs do not name the indexers, so the nodes may have another order"
   }
 
+  var members: Set<Fixed32> { host.membership.members }
+
   /// Forgets the way back to places that have become final.
   func settle(_ count: UInt64) { marks.removeFirst(marks.prefix { $0.place < count }.count) }
 
@@ -53,8 +57,4 @@ final class ReplayedEffects: OrderEffects {
     }
     return .applied(blocks: start..<log.length, doubt: doubt)
   }
-}
-
-extension Ticket {
-  init(_ node: Checkout) { self.init(writer: node.key, length: node.length) }
 }

@@ -44,6 +44,9 @@ extension NodeReport {
       table.add("scrubbed", "\(Age.text(since: scrub.time)): \(findings)")
     }
     if let backup = status.live?.backup { table.add("backup", backup.text) }
+    if status.conflicts != ConflictCounts() {
+      table.add("conflicts", status.conflicts.text + "; `ab-linearize conflicts` lists them")
+    }
     if let backup = status.clusterBackup { table.add("last snapshot", backup.text) }
     if let job = status.live?.compaction {
       table.add("compaction", job.time == nil && !job.isDue ? "no history is old enough yet" : job.text)

@@ -54,6 +54,7 @@ extension NodeStatus {
       }
     }
     object["clusterBackup"] = clusterBackup?.json
+    object["conflicts"] = conflicts.json
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })

@@ -23,6 +23,7 @@ public struct NodeStatus: Sendable {
   package private(set) var memberProblems: [NodeWait] = []
   package let isPrivate: Bool
   package private(set) var clusterBackup: ClusterBackupStatus?
+  package let conflicts: ConflictCounts
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -40,6 +41,7 @@ public struct NodeStatus: Sendable {
     base = try node.base.status()
     logs = try Log.all(node, base, live)
     (self.live, isPrivate) = (live, try node.privacy().isPrivate)
+    conflicts = node.directory.map { ConflictCounts(in: $0) } ?? ConflictCounts()
     do { members = try node.base.members() } catch is LogError {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }

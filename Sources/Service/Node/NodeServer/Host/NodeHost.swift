@@ -23,6 +23,8 @@ package final class NodeHost: @unchecked Sendable {
   var gate: ConnectionGate { assembly.gate }
   package let directory: String
   package let index: IndexUpdater
+  /// Nil in the stages that answer no calls.
+  package let conflicts: ConflictWatcher?
   /// The key pair by which callers know the node.
   package let keyPair: KeyPair
   /// The invitation with which the node has joined.
@@ -98,6 +100,7 @@ package final class NodeHost: @unchecked Sendable {
       writeMilliseconds: UInt64(store.patienceMilliseconds), scale: TimeScale.scaled
     ) { TransportLoop.now }
     index = IndexUpdater(node, directory: directory, reporter)
+    conflicts = stage == nil || stage == .calls ? ConflictWatcher(directory: directory, reporter) : nil
     joined = try node.joined()
     self.reporter = reporter
     service.index = index.index
@@ -185,6 +188,7 @@ package final class NodeHost: @unchecked Sendable {
     scrubber.take()?.stop()
     jobs.take()?.save(at: TransportLoop.now)
     index.stop()
+    conflicts?.stop()
     backgroundApplier?.stop()
     calls.close()
     driver.copies?.stop(at: TransportLoop.now)

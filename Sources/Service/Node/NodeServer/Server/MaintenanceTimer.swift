@@ -6,7 +6,8 @@ import RegistryNode
 import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
-/// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay`` and the ``InitialFetch``.
+/// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay``, the ``InitialFetch`` and
+/// the ``ConflictWatcher``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node looks up its own addresses, and for what an interrupted backup has left. Both seldom change.
@@ -48,6 +49,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     host.followGrants()
     host.gate.review()
     if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
+    host.conflicts?.follow(host.node)
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
     backups.tick(host)

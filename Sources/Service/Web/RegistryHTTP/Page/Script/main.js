@@ -9,6 +9,7 @@ let opened = null
 let listOffset = 0
 
 const showsNodes = () => place().get('view') === 'nodes'
+const showsConflicts = () => place().get('view') === 'conflicts'
 const hasRegistry = () => collections.some(({ hasModels }) => hasModels)
 const showsTrash = () => place().get('view') === 'trash' && hasRegistry()
 
@@ -24,8 +25,8 @@ async function chooseList() {
 function show() {
   if (!schemaText) describe().then(show, tell)
   if (hasRegistry() && [...place().keys()].every((name) => /^(entry$|model\.)/.test(name))) return void chooseList()
-  const [isNodes, isTrash] = [showsNodes(), showsTrash()]
-  const isOther = isNodes || isTrash
+  const [isNodes, isTrash, isConflicts] = [showsNodes(), showsTrash(), showsConflicts()]
+  const isOther = isNodes || isTrash || isConflicts
   const chosen = collections.find(({ name }) => name === place().get('collection')) || entries()
   const entry = isOther || !chosen ? null : place().get('entry')
   const isModel = entry !== null && chosen.hasModels
@@ -36,6 +37,7 @@ function show() {
   $('records').hidden = isOther || isModel || !chosen
   $('model').hidden = !isModel
   $('nodes').hidden = !isNodes
+  $('conflicts').hidden = !isConflicts
   $('trash').hidden = !isTrash
   $('to-trash').hidden = !hasRegistry()
   fill($('collections'), ...collections.map((collection) => make('a', {
@@ -43,6 +45,7 @@ function show() {
     ariaCurrent: !isOther && collection === chosen ? 'page' : 'false'
   }, collection.title)))
   $('to-nodes').ariaCurrent = isNodes ? 'page' : 'false'
+  $('to-conflicts').ariaCurrent = isConflicts ? 'page' : 'false'
   $('to-trash').ariaCurrent = isTrash ? 'page' : 'false'
   document.title = (entry === null ? '' : keyTitle(chosen, entry) + ' · ') + $('title').textContent
   if (chosen && chosen !== current) {
@@ -51,6 +54,7 @@ function show() {
     showStatus()
   }
   if (isNodes) load(loadStatus().then(showNodes))
+  if (isConflicts) load(showConflicts())
   if (isTrash) load(showTrash())
   if (isOther || !chosen) return
   load(!isModel && showList(chosen), showOpened(chosen, isNew))

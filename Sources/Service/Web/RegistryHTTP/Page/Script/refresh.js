@@ -47,6 +47,7 @@ async function refresh() {
 function reload() {
   if (!current) show()
   else if (showsNodes()) load(showNodes())
+  else if (showsConflicts()) load(showConflicts())
   else if (showsTrash()) load(showTrash())
   else load(!$('records').hidden && loadList(current, 'again'), showOpened(current, false))
 }
@@ -60,7 +61,8 @@ async function poll() {
   isPolling = false
   if (isNodeLost) return
   describe().then((isNew) => isNew && show(), () => {})
-  const isOld = showsNodes() || showsTrash() || !$('model').hidden && (modelStatus !== statusOfModels() || !tabState)
+  const isOld = showsNodes() || showsTrash() || showsConflicts() ||
+    !$('model').hidden && (modelStatus !== statusOfModels() || !tabState)
   if (wasLost || isRefreshDue) noteChange()
   else if (isOld && current && !isRefreshing && !isLoading()) reload()
   if (!current || !areValuesOld || $('records').hidden) return

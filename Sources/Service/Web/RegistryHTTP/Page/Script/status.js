@@ -26,6 +26,7 @@
  * @property {{ peer: string, connected: boolean, state: string }[]} [peers] Named `KEY@ADDRESS`, or `KEY`.
  * @property {number} [storeBytes]
  * @property {number} [freeBytes]
+ * @property {{ refused: number, replaced: number }} [conflicts]
  * @property {unknown} [copies]
  */
 
@@ -110,6 +111,9 @@ function showStatus() {
     const shown = current && current.kind ? entries() : current
     const count = shown && recordCount(shown)
     if (shown && count !== null) parts.push(counted(count, shown.noun, shown.nouns))
+    const lostCount = state.conflicts ? state.conflicts.refused + state.conflicts.replaced : 0
+    fill($('to-conflicts'), counted(lostCount, 'conflict'))
+    $('to-conflicts').hidden = !lostCount
     const upCount = state.nodes.filter((node) => node.presence === 'up' || node === ownNode(state)).length
     if (state.nodes.length > 1) parts.push(upCount + ' of ' + state.nodes.length + ' nodes up')
     if (state.signedLength < state.viewLength) parts.push('the newest changes are not final yet')

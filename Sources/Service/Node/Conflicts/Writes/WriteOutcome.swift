@@ -1,21 +1,23 @@
-import JSON
-import Registry
+import Definitions
+package import JSON
 
 /// What has become of a write at its place in the order.
-struct WriteOutcome: Equatable {
-  enum Kind: String, CaseIterable {
+package struct WriteOutcome: Equatable {
+  package enum Kind: String, CaseIterable {
     case applied, refused, repeated, ignored, unknown
     /// Of a log entry with several writes.
     case mixed
   }
 
-  let kind: Kind
-  var reason: String?
+  package let kind: Kind
+  package var reason: String?
   var code: WriteRefusal.Code?
 
-  var text: String { kind.rawValue + (code.map { " with \($0.rawValue)" } ?? "") + (reason.map { ": " + $0 } ?? "") }
+  package var text: String {
+    kind.rawValue + (code.map { " with \($0.rawValue)" } ?? "") + (reason.map { ": " + $0 } ?? "")
+  }
 
-  func add(to object: inout JSONObject) {
+  package func add(to object: inout JSONObject) {
     object["outcome"] = .string(kind.rawValue)
     if let code { object["code"] = .string(code.rawValue) }
     if let reason { object["reason"] = .string(reason) }
@@ -24,7 +26,7 @@ struct WriteOutcome: Equatable {
 
 extension WriteOutcome {
   /// That of a log entry with these writes; nil if there are none.
-  init?(_ all: [WriteOutcome]) {
+  package init?(_ all: [WriteOutcome]) {
     guard let first = all.first else { return nil }
     guard all.contains(where: { $0.kind != first.kind }) else {
       self = first

@@ -1,20 +1,20 @@
-import Autobase
-import Registry
+package import Database
+package import Definitions
+package import HypercoreCrypto
 
 /// An operation on records or on the schema, taken out of a `once` or an `as-seen` around it.
-struct LoggedWrite {
-  let node: Checkout
-  let place: Int
-  let message: [UInt8]
-  let operation: DatabaseOperation
-  let seen: AsSeen?
+package struct LoggedWrite {
+  package let node: Checkout
+  package let message: [UInt8]
+  package let operation: DatabaseOperation
+  package let seen: AsSeen?
   let id: WriteID?
   /// Whether an earlier write of its atomic batch has the same id.
   let isRepeat: Bool
 
-  static func all(in batch: [OrderPlace], _ definition: Definition) -> [LoggedWrite] {
+  package static func all(in batch: [(node: Checkout, value: [UInt8]?)], _ definition: Definition) -> [LoggedWrite] {
     var (all, ids) = ([LoggedWrite](), Set<WriteID>())
-    for place in batch {
+    for entry in batch {
       func add(_ message: [UInt8], seen: AsSeen? = nil, id: WriteID? = nil, isRepeat: Bool = false) {
         guard let operation = try? definition.operation(message),
           seen == nil || operation.modelsAtStake != nil, id == nil || operation.changesOnlyRecords
@@ -30,18 +30,18 @@ struct LoggedWrite {
         case .change, .write, .edit, .mergeEdit, .program, .model, .setSchema, .extend:
           all.append(
             LoggedWrite(
-              node: place.node, place: Int(place.index), message: message, operation: operation, seen: seen, id: id,
+              node: entry.node, message: message, operation: operation, seen: seen, id: id,
               isRepeat: isRepeat))
         default: break
         }
       }
-      if let value = place.value { add(value) }
+      if let value = entry.value { add(value) }
     }
     return all
   }
 
   /// Nil unless the operation spells them out.
-  var changes: [Change]? {
+  package var changes: [Change]? {
     switch operation {
     case .change(let change): [change]
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes
@@ -49,12 +49,24 @@ struct LoggedWrite {
     }
   }
 
-  var isProgram: Bool { if case .program = operation { true } else { false } }
+  package var isProgram: Bool { if case .program = operation { true } else { false } }
+
+  /// Whether it is the nodes' own upkeep, which no caller misses.
+  var isUpkeep: Bool {
+    guard case .model(let operation) = operation else { return false }
+    return [.noteCopies, .emptyTrash, .showMain, .redirect].contains(operation.kind)
+  }
+
+  /// Whether a view has applied or refused a write with the same id.
+  func isDecided(in view: DatabaseView) throws -> Bool {
+    var table = IdempotencyTable(view)
+    return try id.flatMap { try table.outcome(of: $0) } != nil
+  }
 
   /// Reads the outcome from the notes of the view.
   ///
   /// - Parameter effect: that of its atomic batch.
-  func outcome(_ effect: BatchEffect, in view: DatabaseView) -> WriteOutcome {
+  package func outcome(_ effect: BatchEffect, in view: DatabaseView) -> WriteOutcome {
     switch effect {
     case .unknown(let reason): WriteOutcome(kind: .unknown, reason: reason)
     case .skipped: WriteOutcome(kind: .ignored, reason: "its node was no member at this place")
@@ -64,19 +76,16 @@ struct LoggedWrite {
     }
   }
 
-  private func outcome(_ blocks: Range<UInt64>, _ doubt: String?, _ view: DatabaseView) throws -> WriteOutcome {
-    func noted(_ id: WriteID, at length: UInt64) throws -> IdempotencyTable.Outcome? {
-      var writes = IdempotencyTable(try view.signed(length))
-      return try writes.outcome(of: id)
-    }
-    if let id, try isRepeat || noted(id, at: blocks.lowerBound) != nil {
+  func outcome(_ blocks: Range<UInt64>, _ doubt: String?, _ view: DatabaseView) throws -> WriteOutcome {
+    if id != nil, try isRepeat || isDecided(in: view.signed(blocks.lowerBound)) {
       return WriteOutcome(kind: .repeated, reason: "a write with the same id came earlier, and only that one counts")
     }
     guard changes?.contains(where: \.mayBeRefused) != false else { return WriteOutcome(kind: .applied) }
     if let doubt { return WriteOutcome(kind: .unknown, reason: doubt) }
     guard var refusal = try view.refusal(of: Ticket(node)) else { return WriteOutcome(kind: .applied) }
     if let id {
-      guard case .refused(let own) = try noted(id, at: blocks.upperBound) else { return WriteOutcome(kind: .applied) }
+      var table = IdempotencyTable(try view.signed(blocks.upperBound))
+      guard case .refused(let own) = try table.outcome(of: id) else { return WriteOutcome(kind: .applied) }
       refusal = own
     }
     // The note has only a code. Checking again finds the words.
@@ -96,11 +105,15 @@ struct LoggedWrite {
   }
 }
 
-extension OrderEffects {
-  /// The outcomes of the log entries of an atomic batch, as far as they hold writes.
-  func outcomes(of batch: [OrderPlace], _ effect: BatchEffect, _ definition: Definition) -> [Checkout: WriteOutcome] {
-    Dictionary(grouping: LoggedWrite.all(in: batch, definition), by: \.node).compactMapValues { writes in
-      WriteOutcome(writes.map { $0.outcome(effect, in: view) })
-    }
-  }
+/// What an atomic batch of log entries has done to a database.
+package enum BatchEffect {
+  case unknown(because: String)
+  /// Its writer was no member.
+  case skipped
+  /// - Parameter doubt: why the records in these blocks of the view need not be those of the nodes.
+  case applied(blocks: Range<UInt64>, doubt: String?)
+}
+
+extension Ticket {
+  package init(_ node: Checkout) { self.init(writer: node.key, length: node.length) }
 }

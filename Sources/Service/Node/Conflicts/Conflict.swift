@@ -1,0 +1,76 @@
+package import ByteCoding
+import CompactEncoding
+import Database
+import Hypercore
+package import HypercoreCrypto
+package import JSON
+
+/// A lost write, with its values from the logs.
+package struct Conflict {
+  enum Cause {
+    case refused(WriteOutcome)
+    case replaced(StepWrites.Record, loser: RecordEffect, winner: RecordEffect)
+  }
+
+  let mark: ConflictMark
+  let write: LoggedWrite
+  let cause: Cause
+  private let definition: Definition
+
+  fileprivate init(_ mark: ConflictMark, _ cache: StepCache) throws {
+    let lost = try cache.writes(after: mark.loser.place)
+    guard lost.writes.indices.contains(mark.loser.number) else { throw LogError.notStored }
+    (self.mark, write, definition) = (mark, lost.writes[mark.loser.number], try cache.order.view.definition())
+    guard let winning = mark.winner else {
+      cause = .refused(try lost.outcome(of: mark.loser.number))
+      return
+    }
+    let won = try cache.writes(after: winning.place)
+    guard let record = won.records.dropFirst(mark.record).first,
+      let winner = try won.effects(onRecord: mark.record).first(where: { $0.number == winning.number }),
+      let loser = try lost.recordNumbers[record.target].map(lost.effects)?.first(where: {
+        $0.number == mark.loser.number
+      })
+    else { throw LogError.notStored }
+    cause = .replaced(record, loser: loser, winner: winner)
+  }
+
+  /// The form of docs/reference/conflicts.md.
+  ///
+  /// - Parameter name: spells a log entry for people.
+  package func json(key: (Fixed32) -> String, name: (Checkout) -> String) throws -> JSON {
+    func side(_ write: LoggedWrite, _ effect: RecordEffect? = nil) throws -> JSON {
+      var object = JSONObject([("entry", .string(name(write.node)))])
+      object["ticket"] = ["writer": .string(key(write.node.key)), "length": .integer(Int64(write.node.length))]
+      // Of a transaction that was applied, only the change of this record matters.
+      if let change = effect?.change {
+        let request = try change.json()[change.kind == .delete ? "key" : "record"] ?? .null
+        object["operation"] = ["name": .string("\(change.kind)-\(change.collection.name)"), "request": request]
+      } else if let (name, request) = definition.shown(write.message) {
+        object["operation"] = ["name": .string(name), "request": request]
+      }
+      if let effect { object["value"] = effect.after }
+      return .object(object)
+    }
+    var object = JSONObject([("kind", .string(mark.kind.rawValue)), ("position", .string("\(mark.position)"))])
+    switch cause {
+    case .refused(let outcome):
+      if let changes = write.changes, changes.count == 1, case let collection = changes[0].collection {
+        (object["collection"], object["key"]) = (.string(collection.name), try collection.keyJSON(changes[0].value))
+      }
+      outcome.add(to: &object)
+      object["lost"] = try side(write)
+    case .replaced(let record, let loser, let winner):
+      (object["collection"], object["key"]) = (
+        .string(record.collection.name), try record.collection.keyJSON(record.key)
+      )
+      (object["lost"], object["winner"]) = (try side(write, loser), try side(winner.write, winner))
+    }
+    return .object(object)
+  }
+}
+
+extension ConflictFinder {
+  /// Nil if its writes are not stored any more.
+  package func conflict(at mark: ConflictMark) throws -> Conflict? { try ifStored { try Conflict(mark, cache) } }
+}

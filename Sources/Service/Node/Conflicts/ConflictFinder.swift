@@ -1,0 +1,153 @@
+import ByteCoding
+import Database
+import HeapModule
+import Hyperbee
+import Hypercore
+import HypercoreCrypto
+
+/// # Conflicts
+///
+/// Finds the writes that a database has stored and then lost (docs/reference/conflicts.md). It goes through a
+/// ``SignedOrder`` step by step, can begin at any of them, and reports ``ConflictMark``s, which hold no values.
+///
+/// Refusals are noted in the view. For replaced writes, ``SeenEntries`` tells whether a step had missed any write. Only then
+/// are operations decoded: the ``WriteWindow`` finds the earlier writes to the same records, and ``Overwrite`` judges them.
+package final class ConflictFinder {
+  package struct Finding {
+    package var marks: [ConflictMark] = []
+    /// The lengths of the view between which further conflicts may lie, since blocks are not stored.
+    package var gap: ClosedRange<UInt64>?
+    /// The first place whose blocks are needed to close the gap.
+    var missingPlace: UInt64 = 0
+    /// Whether the step merges writes that had not seen each other, or those of a removed node.
+    var isMerge = false
+  }
+
+  /// The state after the steps so far.
+  package private(set) var state: OrderState
+  let cache: StepCache
+  private var order: any SignedOrder { cache.order }
+  private var seen: SeenEntries
+  /// Each log has only votes after this length.
+  private var lastWrites: VectorClock
+  private var window: WriteWindow?
+  /// The places before the entries that steps had missed first. All writes of a backlog ask for the same.
+  private var places: [Checkout: UInt64] = [:]
+
+  package init(_ order: any SignedOrder, after state: OrderState) {
+    (self.state, cache, seen, lastWrites) = (state, StepCache(order), SeenEntries(order, from: state), state.lengths)
+  }
+
+  /// Begins early enough for all conflicts after a position.
+  package convenience init(_ order: any SignedOrder, since: ConflictPosition? = nil) throws {
+    let place = try since.map { since in
+      try order.lastPlace(before: order.end + 1) { ($0?.viewLength ?? .max) < since.viewLength }
+    }
+    self.init(order, after: try order.state(atMost: place ?? 0))
+  }
+
+  /// Examines the next step, or skips a part that is not stored. Nil if nothing more can be read.
+  package func next() throws -> Finding? {
+    do {
+      guard let step = try order.step(after: state) else { return nil }
+      let finding = try examine(step)
+      state = step.after
+      return finding
+    } catch LogError.blockNotAvailable {
+      guard let next = try order.firstState(after: state.place) else { return nil }
+      defer { (state, seen, lastWrites) = (next, SeenEntries(order, from: next), next.lengths) }
+      return Finding(gap: min(state.viewLength, next.viewLength)...next.viewLength, missingPlace: state.place)
+    }
+  }
+
+  private func examine(_ step: OrderStep) throws -> Finding {
+    var finding = Finding(isMerge: !step.ignored.isEmpty)
+    if window?.expiry ?? .max < state.place { (window, places) = (nil, [:]) }
+    if try finding.isMerge
+      || step.hasValues && step.applied.contains(where: { try order.view.refusal(of: Ticket($0)) != nil })
+    {
+      let writes = try cache.writes(of: step)
+      finding.marks = try writes.writes.indices.filter(writes.isRefused).map {
+        ConflictMark(.init(writes, $0), at: writes)
+      }
+    }
+    guard let entry = step.applied.last else { return finding }
+    let clock = try seen.clock(of: entry, after: step.before)
+    guard step.hasValues else { return finding }
+    lastWrites.include(entry)
+    guard !step.blocks.isEmpty, let first = try firstPlace(missedBy: clock) else { return finding }
+    let writes = try cache.writes(of: step)
+    finding.isMerge = true
+    guard !writes.records.isEmpty else { return finding }
+    if window?.start ?? .max > first { window = WriteWindow(from: first, to: state.place) }
+    try window?.extend(to: state, cache)
+    guard let window else { return finding }
+    let start = max(window.wholeFrom, seen.exactFrom)
+    if start > first {
+      (finding.gap, finding.missingPlace) = (step.blocks.lowerBound...step.blocks.upperBound, start - 1)
+    }
+    finding.marks += try replaced(by: writes, clock, window, from: max(start, first))
+    return finding
+  }
+
+  /// The place from which on there are writes that a clock lacks; nil if there are none.
+  private func firstPlace(missedBy clock: VectorClock) throws -> UInt64? {
+    try lastWrites.filter { $1 > clock[$0] ?? 0 }.keys.map { writer in
+      let entry = Checkout(key: writer, length: (clock[writer] ?? 0) + 1)
+      if let known = places[entry] { return known }
+      let found = try order.place(before: entry, within: state)
+      let place = try ifStored { try order.state(atMost: found).place } ?? found
+      if places.count >= 64 { places = [:] }
+      places[entry] = place
+      return place
+    }.min()
+  }
+
+  private func replaced(
+    by writes: StepWrites, _ clock: VectorClock, _ window: WriteWindow, from start: UInt64
+  ) throws -> [ConflictMark] {
+    // All records go back together, so that each earlier step is decoded once.
+    var waiting: [UInt64: [(record: Int, link: WriteWindow.Link, overwrites: [Overwrite])]] = [:]
+    var (places, marks) = (Heap<UInt64>(), [ConflictMark]())
+    func search(_ record: Int, at link: WriteWindow.Link?, _ overwrites: () throws -> [Overwrite]) throws {
+      guard let link, link.place >= start, case let open = try overwrites().filter({ !$0.isExplained }), !open.isEmpty
+      else { return }
+      if waiting[link.place] == nil { places.insert(link.place) }
+      waiting[link.place, default: []].append((record, link, open))
+    }
+    for (number, record) in writes.records.enumerated() {
+      try search(number, at: window.last(writing: record.target)) {
+        let effects = try writes.effects(onRecord: number)
+        return effects.indices.map { index in
+          var overwrite = Overwrite(by: effects[index])
+          for own in effects[..<index].reversed() {
+            if overwrite.isExplained { break }
+            _ = overwrite.replaces(own, wasSeen: true)
+          }
+          return overwrite
+        }
+      }
+    }
+    while let place = places.popMax() {
+      let earlier = try cache.writes(after: place)
+      for var item in waiting.removeValue(forKey: place) ?? [] {
+        let effects = try earlier.recordNumbers[writes.records[item.record].target].map(earlier.effects) ?? []
+        for effect in effects.reversed() {
+          for index in item.overwrites.indices
+          where item.overwrites[index].replaces(effect, wasSeen: clock.includes(effect.write.node)) {
+            let winner = ConflictMark.Write(writes, item.overwrites[index].winner.number)
+            marks.append(ConflictMark(.init(earlier, effect.number), at: writes, winner: winner, record: item.record))
+          }
+        }
+        try search(item.record, at: window.link(before: item.link)) { item.overwrites }
+      }
+    }
+    return marks.sorted { $0.rank < $1.rank }
+  }
+
+  /// The last part of the order, if ``next()`` has ended before it.
+  package var remainingGap: ClosedRange<UInt64>? {
+    guard (try? order.step(after: state) == nil) != true else { return nil }
+    return state.viewLength...max(state.viewLength, order.view.bee.log.length)
+  }
+}

@@ -1,0 +1,47 @@
+import Autobase
+import ByteCoding
+import Conflicts
+import Corestore
+import GraphDrawing
+import HTTP
+import HypercoreCrypto
+import RegistryNode
+
+/// `GET /conflicts`. The values are read from the logs on another thread, with another connection to the store.
+struct ConflictList {
+  static let parameters = ["kind", "since", "limit"]
+
+  private let kind: ConflictKind?
+  private let since: ConflictPosition?
+  private let limit: Int
+
+  init(_ query: Parameters) throws(Refusal) {
+    (kind, since, limit) = (
+      query["kind"].flatMap(ConflictKind.init), query["since"].flatMap { ConflictPosition($0) }, try query.limit()
+    )
+    if kind == nil, let text = query["kind"] { throw .badRequest("kind is refused or replaced, not \(text)") }
+    if since == nil, let text = query["since"] { throw .badRequest("since is the position of a conflict, not \(text)") }
+  }
+
+  func step(_ index: ConflictIndex) -> Step {
+    .look("http-conflicts") { service in
+      let node = service.node
+      let extent = try node.base.reading { try StoredSignedOrder.Extent(node.base) }
+      let labels = StoredNodeNames.distinct(try StoredNodeNames.all(of: node))
+      let names = NodeNames(try node.base.writers(), labels: labels) { KeyIdentifier.encode($0) }
+      @Sendable func response(_ store: () throws -> Corestore) -> HTTPResponse {
+        do {
+          let order = try StoredSignedOrder(store(), extent)
+          return .json(try index.list(in: order, kind: kind, since: since, limit: limit) { names($0) })
+        } catch {
+          return Refusal(.unavailable, RegistryFailure.storeError, "\(error)").response
+        }
+      }
+      guard let directory = node.directory else { return .done(response { node.store }) }
+      return .more(
+        .work(
+          { response { try Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true)) } },
+          otherwise: .answer(Refusal(RegistryFailure.abandoned).response)))
+    }
+  }
+}

@@ -1,0 +1,64 @@
+'use strict'
+// The writes that were stored and then lost, each beside the one that has replaced it.
+
+/**
+ * @typedef {{ entry: string, operation?: { name: string, request: unknown }, value?: Record<string, unknown> | null }} Side
+ * @typedef {object} Conflict
+ * @property {string} position
+ * @property {string} [collection]
+ * @property {unknown} [key]
+ * @property {string} [outcome]
+ * @property {string} [reason]
+ * @property {Side} lost
+ * @property {Side} [winner]
+ * @typedef {{ conflicts: Conflict[], more: boolean, gaps: { from: string, to: string }[] }} ConflictList
+ */
+
+async function showConflicts() {
+  try {
+    /** @type {ConflictList[]} */
+    const [replaced, refused] = await Promise.all(['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
+    fill($('conflicts'), ...conflictSection('Replaced by a write that had not seen them', replaced),
+      ...conflictSection('Stored, and then refused', refused),
+      commandBlock('Print them as requests to send again, on a node', 'ab-linearize conflicts --requests'))
+    tell()
+  } catch (error) {
+    tell(error)
+  }
+}
+
+/**
+ * @param {string} title
+ * @param {ConflictList} list
+ */
+const conflictSection = (title, { conflicts, more, gaps }) => [
+  make('h2', {}, title), ...conflicts.map(conflictCard), !conflicts.length && note('None is known here.'),
+  more && note('These are the newest. The command ab-linearize conflicts lists all.'),
+  ...gaps.map(({ from, to }) => note(`This list may lack some between the positions ${from} and ${to}.`))
+]
+
+/** @param {Conflict} conflict */
+function conflictCard({ position, collection, key, outcome, reason, lost, winner }) {
+  const { name, request } = lost.operation || { name: 'write', request: null }
+  return make('section', { className: 'card' },
+    make('strong', {}, foreign(collection ? collection + ' ' + JSON.stringify(key) : name)),
+    make('p', { className: 'soft small' }, 'Position ' + position,
+      !winner && foreign(` · ${lost.entry} was ${outcome}: ${reason}`)),
+    winner ? bothValues(lost, winner) : make('code', {}, JSON.stringify(request)))
+}
+
+/**
+ * @param {Side} lost
+ * @param {Side} winner
+ */
+function bothValues(lost, winner) {
+  /** @type {(title: string, side: Side) => Child} */
+  const head = (title, { entry, operation }) => make('th', {}, foreign(`${title}: ${operation ? operation.name : ''}, ${entry}`))
+  const rows = Object.keys({ ...lost.value, ...winner.value }).map((field) => {
+    const texts = [lost, winner].map(({ value }) => value ? JSON.stringify(value[field]) || '' : '(deleted)')
+    return make('tr', { className: texts[0] === texts[1] ? 'soft' : 'differs' },
+      ...[field, ...texts].map((text) => make('td', {}, foreign(text))))
+  })
+  return make('table', {}, make('thead', {}, make('tr', {}, make('th', {}, 'Field'), head('Lost', lost), head('Won', winner))),
+    make('tbody', {}, ...rows))
+}

@@ -1,0 +1,76 @@
+import ArgumentParser
+import Autobase
+import AutobaseClassic
+import ByteCoding
+import Conflicts
+import Corestore
+import GraphDrawing
+import Registry
+import ToolKit
+
+/// The signed order that `conflicts` reads, and what that order lacks.
+struct ConflictInput {
+  let order: any SignedOrder
+  let names: NodeNames
+  /// Why the order ends before its last signed entry.
+  private var doubt: String?
+  /// The writes that were ignored in a replayed order.
+  private var skipped: [Checkout] = []
+
+  init(_ sources: LogSources, hex: Bool) throws {
+    let noDatabase = ToolError(.usage, "conflicts needs the logs of a registry or database")
+    if let (store, isKept) = try sources.openBase(), isKept,
+      case let base = try store.read({ try sources.base.open(store) }), OplogEncryption(base) == nil
+    {
+      guard let extent = try? StoredSignedOrder.Extent(base) else { throw noDatabase }
+      (order, names) = try (StoredSignedOrder(store, extent), WriterNames(store).drawn(base.writers(), hex: hex))
+      return
+    }
+    var input = try GraphInput.parse([])
+    input.inputs.sources = sources
+    guard case .history(let history, _, let labels) = try input.order(keptBytes: 0, warnsOfStart: false),
+      try labels.definition() != nil
+    else { throw noDatabase }
+    let logs = try labels.logs()
+    let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
+    let replayed = ReplayedSignedOrder(after: logs.start?.ordered) { inputs[$0.key]?.message($0.length) }
+    (order, names) = (replayed, labels.names.drawn(Array(history.writers), hex: hex))
+    var members: Set<Fixed32> = []
+    replayed.view = try labels.forEachBatch(of: history, before: history.entries.count) { batch, effect, effects in
+      switch effect {
+      case .skipped: skipped += batch.filter { $0.value != nil }.map(\.node)
+      case _ where !batch[0].isIndexed || doubt != nil: break
+      case .unknown(let reason), .applied(_, let reason?): doubt = reason
+      case .applied(let blocks, nil):
+        try replayed.append(batch.map(\.node), viewLength: blocks.upperBound, members: members)
+      }
+      members = (effects as? ReplayedEffects)?.members ?? []
+    }
+    if !history.gaps.isEmpty { doubt = doubt ?? "some log entries name others that the input lacks" }
+  }
+
+  /// Says what a list lacks that has come to a state.
+  func warn(of gaps: ConflictGaps, since: ConflictPosition?, after state: OrderState) throws {
+    let stored = order as? StoredSignedOrder
+    for gap in gaps.ranges {
+      Messages.warning(
+        "the list may lack conflicts between the positions \(gap.lowerBound) and \(gap.upperBound): "
+          + (gap.lowerBound < stored?.compactedLength ?? 0
+            ? "that history was compacted" : "those writes, or some that they had not seen, are not here"))
+    }
+    if !gaps.ranges.isEmpty { Messages.hint("another node or a backup may have them; --since skips a part") }
+    if let doubt { throw ToolError(.negative, "the list ends at position \(state.viewLength), since \(doubt)") }
+    guard let since else {
+      let unordered =
+        try stored?.unorderedWrites(after: state) ?? skipped.filter { $0.length > state.lengths[$0.key] ?? 0 }
+      guard let first = unordered.first else { return }
+      Messages.warning(
+        "not listed: \(counted(unordered.count, "log entry", "log entries")) of removed nodes, from \(names(first)) on, "
+          + "which no signed order has")
+      return Messages.hint("`ab-linearize order --text` shows them")
+    }
+    if since.viewLength > state.viewLength, gaps.ranges.isEmpty {
+      Messages.warning("the signed order here ends at position \(state.viewLength), before --since \(since)")
+    }
+  }
+}
