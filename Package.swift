@@ -249,7 +249,8 @@ let package = Package(
     library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser]),
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
     library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
-    library("Tools/Shared/NodeToolKit", ["NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
+    library(
+      "Tools/Shared/NodeToolKit", ["Pipelines", "NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
     tool(
       "hc-log",
       [

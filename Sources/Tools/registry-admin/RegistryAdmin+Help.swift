@@ -3,10 +3,23 @@ import ToolKit
 extension RegistryAdmin: ToolHelp {
   static let examples = [
     "": """
-    Start a node with a web UI:
-      registry-admin run --listen 127.0.0.1:9001 --http 127.0.0.1:8080
-    In another terminal, see how it is doing:
+    Start a node with a web UI, see how it is doing, and stop it:
+      registry-admin start --listen 127.0.0.1:9001 --http 127.0.0.1:8080
       registry-admin status
+      registry-admin stop
+    """,
+    "start": #"""
+    Start a node with a web UI, and a second one that joins it:
+      registry-admin start --listen 127.0.0.1:9001 --http 127.0.0.1:8080
+      registry-admin start --store b --listen 127.0.0.1:9002 \
+        --join "$(registry-admin invite)"
+    Restart the first one with its saved options, but without the web UI:
+      registry-admin stop
+      registry-admin start --without http
+    """#,
+    "stop": """
+    Stop the node:
+      registry-admin stop
     """,
     "run": #"""
     Start a node that stores models and has a web UI:
@@ -24,7 +37,7 @@ extension RegistryAdmin: ToolHelp {
     "invite": """
     Invite a voting node, and start it with the invitation:
       registry-admin invite --expires 1h >invitation
-      registry-admin run --store b --listen 127.0.0.1:9002 --join-file invitation
+      registry-admin start --store b --listen 127.0.0.1:9002 --join-file invitation
     See which invitations have been used:
       registry-admin invite --list
     """,

@@ -8,7 +8,10 @@ struct RegistryAdmin: ToolCommand {
     commandName: "registry-admin",
     abstract: "Set up, run and examine a node of the registry, or of your own database.",
     version: Version.current,
-    subcommands: [RunCommand.self, StatusCommand.self, InviteCommand.self, BackupCommand.self, DoctorCommand.self],
+    subcommands: [
+      StartCommand.self, StopCommand.self, RunCommand.self, StatusCommand.self, InviteCommand.self, BackupCommand.self,
+      DoctorCommand.self,
+    ],
     groupedSubcommands: [
       CommandGroup(
         name: "Setup",

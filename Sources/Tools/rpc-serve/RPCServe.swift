@@ -25,7 +25,7 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("listen"),
     help: ArgumentHelp(
-      "Listen here: HOST:PORT, unix:PATH, or only dht; repeatable (default: \(ListenAddress.standard)).",
+      "Listen here: [HOST:]PORT, unix:PATH, or only dht; repeatable (default: \(ListenAddress.standard)).",
       valueName: "address"))
   var listen: [ListenAddress] = []
 
@@ -202,7 +202,13 @@ struct RPCServe: ToolCommand {
             widen: web.permissions.apply)
       }
     }
-    try daemon.run(host, extra: service, keyPair: keyPair, configuration) { readiness.announce() }
+    try daemon.run(host, extra: service, keyPair: keyPair, configuration) {
+      if let path, !callsOnly, let options = try? OptionList(words: ProcessArguments.rest) {
+        LastRun(directory: path).record(options)
+        NodeLog(directory: path).rotateInBackground()
+      }
+      readiness.announce()
+    }
   }
 
   /// A stage leaves that address to the stage for peers.

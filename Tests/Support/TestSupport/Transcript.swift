@@ -41,6 +41,9 @@ public struct Transcript: Sendable {
         environment: variables.merging(environment) { $1 }, folder: work.path, timeoutMilliseconds: 300_000
       ).run()
     }
+    // A node that `registry-admin start` has started is no job of the shell.
+    let stop = ["-name", "node.log", "-execdir", Command.tool("registry-admin"), "stop", "--store", ".", ";"]
+    _ = try Command("find", [work.path, folder.path] + stop, environment: ["PATH": "/usr/bin:/bin"]).run()
 
     var failures = judge(folder, shellSaid: try? end.map { "status \($0.status) \($0.messages)" }.get())
     if !failures.isEmpty {

@@ -65,7 +65,7 @@ public final class NodeLock {
     holder(of: directory + "/" + fileName) ?? NodeStage.allCases.compactMap { $0.holder(directory: directory) }.first
   }
 
-  static func holder(of path: String) -> Int32? { whileHeld(path, processID(in:)) }
+  package static func holder(of path: String) -> Int32? { whileHeld(path, processID(in:)) }
 
   /// Reads a file that a process has locked exclusively; nil if the file is not locked in that way.
   package static func whileHeld<R>(_ path: String, _ read: (Int32) -> R?) -> R? {

@@ -2,7 +2,8 @@ public import ArgumentParser
 public import ToolKit
 public import Transport
 
-/// An address to listen on, on the command line: `HOST:PORT`, `unix:PATH`, or `dht` to be found by the key alone.
+/// An address to listen on, on the command line: `HOST:PORT`, `PORT` for this machine alone, `unix:PATH`, or `dht` to be
+/// found by the key alone.
 public struct ListenAddress: ExpressibleByArgument, Hashable, Sendable {
   public let address: TransportAddress
 
@@ -12,7 +13,8 @@ public struct ListenAddress: ExpressibleByArgument, Hashable, Sendable {
 
   /// Parses an address; nil when the text is malformed.
   public init?(argument: String) {
-    guard let address = argument == "dht" ? .dht : TransportAddress(argument) else { return nil }
+    let text = UInt16(argument) == nil ? argument : "127.0.0.1:" + argument
+    guard let address = text == "dht" ? .dht : TransportAddress(text) else { return nil }
     self.address = address
   }
 }

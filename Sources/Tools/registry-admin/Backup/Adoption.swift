@@ -26,6 +26,7 @@ extension AdoptCommand {
         ])
     }
     if !isDryRun {
+      try SavedOptions.setAside(in: path)
       try Corestore.adopt(directory: path) { try askPeersFirst($0) }
       if isForced { _ = RefusedClone(directory: path).forget() }
     }

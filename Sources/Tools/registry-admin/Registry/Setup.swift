@@ -13,10 +13,14 @@ import TransportToolKit
 
 /// Creates the store and the registry or database if they are missing, and prints the node's keys.
 struct Setup {
+  /// The command that needs the store. `start` prints a shorter report of its own.
+  enum Purpose { case initialize, run, start }
+
   var location: StoreLocation
   var options: OutputOptions
   var founding: FoundingOptions
   var listen: [ListenAddress]
+  var purpose = Purpose.initialize
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
@@ -34,6 +38,8 @@ struct Setup {
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
     let cluster = try founding.cluster.read()
     let store = try location.open(create: true)
+    let isNew = try !RegistryNode.hasRegistry(store)
+    if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
     let found = try database(of: cluster, for: store)
     bootstrap = found?.registry ?? bootstrap
     // A new database has no second history of any log.
@@ -70,7 +76,7 @@ struct Setup {
     let output = Output.standard()
     if options.json {
       try output.line(.object(Self.members(keys, standing, storage: path, options)))
-    } else {
+    } else if purpose != .start {
       if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
       try output.line("Using storage: \(path)")
       if let own = schema.own { try output.line("Schema: \(own.title)") }
@@ -82,6 +88,10 @@ struct Setup {
       try keys.write(to: output, options)
     }
     try output.flush()
+    if isNew, purpose == .run, keys.local == keys.base, !node.base.isRecovering {
+      Reporter(isVerbose: false, isJSON: options.json).notice(
+        "created a new \(schema.noun) in \(path)", event: "created")
+    }
     if let file = founding.schema, let own = schema.own, own.name == Definition.registry.name, !own.isRegistry {
       Messages.warning("\(file) has the namespace \(own.name), but this database is not a registry: it has no models")
       Messages.hint(
@@ -102,6 +112,7 @@ struct Setup {
     }
     guard !options.json else { return }
     if node.base.isRecovering {
+      if purpose == .start { return Messages.hint(NodeWait.recoveryAdvice) }
       Messages.hint("start the node, and let its peers connect; `registry-admin status` shows what it waits for")
       return Messages.hint(NodeWait.recoveryAdvice)
     }
@@ -111,6 +122,17 @@ struct Setup {
     {
       Messages.hint("run this on an indexer: `\(command)`")
     }
+  }
+
+  /// Tools read a view that `hdb-view apply` has made only while its store has no database.
+  private func refuseToHideCopy(in store: Corestore) throws {
+    guard try store.has(name: RegistryView.name) else { return }
+    throw ToolError(
+      .refused, "the store holds records that `hdb-view apply` has copied, and a new database would hide them",
+      hints: [
+        "for a node, name another folder with --store; with --base or --join, it gets the records from its peers",
+        "`registry-admin init` creates a database here anyway",
+      ])
   }
 
   /// With an empty store, waits for the cluster.

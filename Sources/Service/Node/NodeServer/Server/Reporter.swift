@@ -170,7 +170,7 @@ package final class Reporter: Sendable {
   }
 
   /// Reports something that an operator should know.
-  func notice(_ text: String, event: String, isBare: Bool = false) {
+  package func notice(_ text: String, event: String, isBare: Bool = false) {
     say(text, ["event": .string(event), "message": .string(text)], isBare: isBare)
   }
 

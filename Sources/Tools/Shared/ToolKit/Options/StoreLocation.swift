@@ -22,7 +22,7 @@ public struct StoreLocation: ParsableArguments {
     help: ArgumentHelp(
       "When a commit counts as done: full (on disk) or normal (default: $HYPERTOOLS_SYNC, else full).",
       valueName: "how"))
-  var sync: Sync?
+  package var sync: Sync?
 
   /// Creates options that take the settings of the environment and the configuration file.
   public init() {}

@@ -149,7 +149,7 @@ public struct ChildProcess: ~Copyable {
 
 /// `posix_spawn_file_actions_addclosefrom_np` of glibc 2.34, which Swift does not import from the headers.
 @_silgen_name("posix_spawn_file_actions_addclosefrom_np")
-private func addCloseFrom(_ actions: UnsafeMutablePointer<posix_spawn_file_actions_t>, _ first: CInt) -> CInt
+func addCloseFrom(_ actions: UnsafeMutablePointer<posix_spawn_file_actions_t>, _ first: CInt) -> CInt
 
 /// `syscall`, which Swift does not import.
 @_silgen_name("syscall")

@@ -1,7 +1,7 @@
 import Glibc
 
 /// The command line of this process, the tool's name first.
-enum ProcessArguments {
+package enum ProcessArguments {
   /// Swift looks for the arguments next to the environment, and finds none when a preloaded library has set a variable
   /// first. In that case they come from `/proc`.
   static let all: [String] = {
@@ -10,7 +10,7 @@ enum ProcessArguments {
   }()
 
   /// The arguments after the tool's name, without ``MessageOptions``.
-  static var rest: [String] { (try? MessageOptions.current.get().rest) ?? Array(all.dropFirst()) }
+  package static var rest: [String] { (try? MessageOptions.current.get().rest) ?? Array(all.dropFirst()) }
 
   /// Warns about arguments that are not UTF-8: decoding changes them, so a file name would lead to another file.
   static func warn() {

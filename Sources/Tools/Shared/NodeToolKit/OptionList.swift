@@ -1,0 +1,135 @@
+import Corestore
+import Glibc
+import JSON
+package import ToolKit
+
+/// Options of `registry-admin run` as plain words, so that they can be saved and compared without knowing each of them.
+///
+/// A file has one option on each line: its name, and then its value as the rest of the line. A value that begins with a
+/// double quote is a JSON string. Empty lines, and those that begin with `#`, are ignored.
+package struct OptionList: Equatable {
+  package struct Option: Equatable, CustomStringConvertible {
+    package let name: String
+    package var value: String?
+
+    /// The option as it is typed in a shell.
+    package var description: String { name + (value.map { " " + SafeText.word($0) } ?? "") }
+  }
+
+  package private(set) var options: [Option] = []
+
+  private static let longNames = ["-v": "--verbose", "-b": "--base", "--bootstrap": "--base"]
+  private static let ofFiles: Set = [
+    "--rights", "--write-log", "--backup", "--http-tokens", "--upstream-token", "--cluster-secret", "--schema",
+    "--join-file",
+  ]
+
+  /// The command has no other arguments, so a word without a dash is the value of the option before it.
+  package init(words: [String] = []) throws(ToolError) {
+    for word in words {
+      if word.hasPrefix("-"), word != "-" {
+        let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        append(parts[0], parts.dropFirst().first)
+      } else {
+        guard let last = options.indices.last, options[last].value == nil else {
+          throw ToolError(.usage, "unexpected argument '\(word)'")
+        }
+        options[last].value = word
+      }
+    }
+  }
+
+  package mutating func append(_ name: String, _ value: String?) {
+    options.append(Option(name: Self.longNames[name] ?? name, value: value))
+  }
+
+  package var words: [String] { options.map { option in option.name + (option.value.map { "=" + $0 } ?? "") } }
+  package var text: String { options.map(\.description).joined(separator: " ") }
+  /// Each name once, in the order of the options.
+  package var names: [String] { options.reduce(into: []) { if !$0.contains($1.name) { $0.append($1.name) } } }
+
+  package func filter(_ isKept: (Option) -> Bool) -> Self {
+    var list = self
+    list.options = options.filter(isKept)
+    return list
+  }
+
+  package subscript(name: String) -> Self { filter { $0.name == name } }
+
+  /// These options, in which each given one replaces all of its name.
+  package func updated(with given: Self) -> Self {
+    var list = filter { !given.names.contains($0.name) }
+    list.options += given.options
+    return list
+  }
+
+  /// These options with absolute paths and whole addresses, so that they mean the same in every working directory.
+  package var absolute: Self {
+    var list = self
+    for (index, option) in options.enumerated() {
+      guard let value = option.value, !value.isEmpty else { continue }
+      list.options[index].value = Self.absolute(value, of: option.name)
+    }
+    return list
+  }
+
+  private static func absolute(_ value: String, of name: String) -> String {
+    if ofFiles.contains(name) {
+      // A URL must still be refused as a backup folder.
+      let isKept = value == "-" || name == "--backup" && (try? BackupFolder.parse(value)) == nil
+      return isKept ? value : Folder.absolute(value)
+    }
+    if ["--listen", "--http", "--peer"].contains(name) {
+      if UInt16(value) != nil { return "127.0.0.1:" + value }
+      let start = value.hasPrefix("unix:") ? value.startIndex : value.firstIndex(of: "@").map(value.index(after:))
+      guard let start, value[start...].hasPrefix("unix:") else { return value }
+      return value[..<start] + "unix:" + Folder.absolute(String(value[start...].dropFirst(5)))
+    }
+    guard ["--exec", "--exec-lines"].contains(name), let end = value.firstIndex(of: "=") else { return value }
+    return value[...end] + "cd \(SafeText.word(Folder.absolute("."))) || exit; " + value[end...].dropFirst()
+  }
+
+  // MARK: Files
+
+  /// Nil if there is no such file.
+  package init?(file path: String) throws(ToolError) {
+    guard access(path, F_OK) == 0 else { return nil }
+    var reader = try RecordReader(path: path, framing: .textLines, isReplaceable: true)
+    var number = 0
+    while let bytes = try reader.next() {
+      number += 1
+      let line = Self.trimmed(String(decoding: bytes, as: UTF8.self)[...])
+      if line.isEmpty || line.hasPrefix("#") { continue }
+      let name = line.prefix { !$0.isWhitespace && $0 != "=" }
+      var value: String? = String(Self.trimmed(line[name.endIndex...].dropFirst()))
+      if value?.hasPrefix("\"") == true { value = (try? JSON(parsing: value ?? ""))?.string }
+      guard name.hasPrefix("-"), let value, !value.hasPrefix("'") else {
+        throw ToolError(
+          .usage, "\(path):\(number): not an option",
+          hint: "a line has one option, such as --listen 9001, with no quotes or those of a JSON string")
+      }
+      append(String(name), line.endIndex == name.endIndex ? nil : value)
+    }
+  }
+
+  package func write(to path: String, comment: String) throws(ToolError) {
+    let file = try AtomicFile(path, mode: 0o600)
+    try file.output.line("# " + comment)
+    for option in options {
+      let value = option.value.map { value in
+        let quoted = JSON.string(value).text()
+        let isPlain = quoted == "\"\(value)\"" && Self.trimmed(value[...]) == value && value.first ?? "'" != "'"
+        return " " + (isPlain ? value : quoted)
+      }
+      try file.output.line(option.name + (value ?? ""))
+    }
+    try file.commit()
+    StoreOwner.handOver(path)
+  }
+
+  private static func trimmed(_ text: Substring) -> Substring {
+    var rest = text.drop(while: \.isWhitespace)
+    while rest.last?.isWhitespace == true { rest.removeLast() }
+    return rest
+  }
+}

@@ -1,0 +1,131 @@
+import ArgumentParser
+import Corestore
+import Glibc
+import JSON
+import NodeToolKit
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct StartCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "start", abstract: "Start a node in the background, and remember its options.",
+    discussion: "It returns once the node serves, and has joined if it was invited.")
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Option(
+    name: .customLong("without"), parsing: .unconditional,
+    help: ArgumentHelp("Drop this saved option, such as backup; repeatable.", valueName: "option"))
+  var dropped: [String] = []
+
+  @Option(help: ArgumentHelp("How long to wait for the node at most (default: 60s).", valueName: "time"))
+  var wait: DurationArgument?
+
+  @Argument(
+    parsing: .allUnrecognized,
+    help: ArgumentHelp(
+      "Any option of `registry-admin run`; it replaces the saved one of its name. The usual ones:",
+      discussion: """
+        --schema <file>       Create a database of your own from this schema.
+        --join <invitation>   Join with an invitation from `registry-admin invite`.
+        \(RunCommand.usualOptions)
+        """, valueName: "run options"))
+  var words: [String] = []
+
+  func run() throws {
+    let (path, sync) = try location.resolve()
+    let directory = Folder.absolute(path)
+    let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
+    let before = NodeRole(in: location)
+    let saved = try SavedOptions(
+      directory: directory, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])),
+      dropped: dropped, hasDatabase: before != nil)
+    var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
+    let running = try runningNode(in: directory, hasDatabase: before != nil, &patience)
+    if running == nil { try saved.requireAny() } else { try saved.requireUnchanged() }
+
+    // The node must not depend on the working directory, or keep its disk from being unmounted.
+    if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
+    guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
+    let runWords = ["--store", directory, "--sync", sync.rawValue] + saved.all.words
+    let command = try saved.explainingErrors { try RunCommand.checked(runWords) }
+    let waitsForCluster = before == nil && command.founding.cluster.isGiven
+    if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
+
+    var node = running.map { BackgroundNode(running: $0, directory: directory, serverKey: before?.serverKey ?? "") }
+    if node == nil {
+      if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
+      node = try saved.explainingErrors {
+        try BackgroundNode(
+          starting: waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments(),
+          directory: directory, awaitsDHT: command.listen.contains { $0.address == .dht }, &patience)
+      }
+      try saved.save()
+    }
+    guard let node else { return }
+    var hasWaited = false
+    while node.isReady, !command.founding.cluster.isGiven, NodeRole(in: command.location)?.isJoining == true {
+      try node.requireRunning()
+      hasWaited = true
+      guard patience.wait() else { throw node.timeout("joined within \(time)", waits(command.location, directory)) }
+    }
+    guard node.isReady || node.clusterWait != nil else { throw node.timeout("begun to serve within \(time)", []) }
+
+    let after = NodeRole(in: command.location)
+    let outcome =
+      switch after {
+      case nil: "waiting"
+      case let after? where hasWaited || before == nil && !after.isRecovering: after.isFounder ? "created" : "joined"
+      default: running == nil ? "resumed" : "running"
+      }
+    try report(outcome, after, node, in: directory)
+  }
+
+  /// The process of the store's node. One that is just starting or ending is given time for that.
+  private func runningNode(in directory: String, hasDatabase: Bool, _ patience: inout WaitDeadline) throws -> Int32? {
+    while let process = NodeLock.holder(directory: directory) {
+      if !hasDatabase || LiveStatus.ask(directory: directory).status != nil { return process }
+      guard patience.wait() else {
+        throw ToolError(
+          .temporary, "process \(process) has locked the store, but does not answer",
+          hint: "`registry-admin stop --store \(SafeText.word(directory))` ends it")
+      }
+    }
+    return nil
+  }
+
+  private func waits(_ location: StoreLocation, _ directory: String) -> [String] {
+    let live = LiveStatus.ask(directory: directory)
+    let report = try? NodeReport(
+      RegistryNode(location.open(isReadOnly: true)), directory: directory, live: live, options)
+    return report.map { report in report.status.waits.map { "waits for \(report.nodes.beside($0.text))" } } ?? []
+  }
+
+  private func report(_ outcome: String, _ role: NodeRole?, _ node: BackgroundNode, in directory: String) throws {
+    let output = Output.standard()
+    let (web, servers) = (
+      node.addresses.first { $0.hasPrefix("http") }, node.addresses.filter { !$0.hasPrefix("http") }
+    )
+    guard !options.json else {
+      return try output.line([
+        "outcome": .string(outcome), "storage": .string(directory), "processID": .integer(Int64(node.process)),
+        "servers": .array(servers.map { .string($0) }), "http": web.map { .string($0) } ?? .null,
+        "log": node.logPath.map { .string($0) } ?? .null,
+      ])
+    }
+    var table = Table()
+    switch (outcome, role) {
+    case (_, nil): table.add(outcome, "for the cluster: \(node.clusterWait ?? "")")
+    case ("created", let role?): table.add(outcome, "a new \(role.noun) in \(directory)")
+    case (_, let role?): table.add(outcome, "as \(role.text) in \(directory)")
+    }
+    for server in servers {
+      table.add("address", server.firstIndex(of: "@").map { String(server[$0...].dropFirst()) } ?? "dht")
+    }
+    if let web { table.add("http", web) }
+    if let path = node.logPath { table.add("log", path) }
+    try table.write(to: output)
+  }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import Corestore
+import Glibc
+import JSON
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct StopCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stop", abstract: "Stop the node of a store, and wait until it has ended.")
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Option(help: ArgumentHelp("How long to wait at most (default: 60s).", valueName: "time"))
+  var timeout: DurationArgument?
+
+  func run() throws {
+    let directory = Folder.absolute(try location.resolve().path)
+    // A mistyped folder must not pass for a stopped node.
+    if !NodeLock.wasTaken(directory: directory) { _ = try location.open(isReadOnly: true) }
+    let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))
+    var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
+    var stopped: [Int32] = []
+    // The stage for calls ends first, since it needs the others to sign what its callers wait for.
+    for lock in NodeStage.allCases.reversed().map({ $0.path(in: directory) }) + [directory + "/" + NodeLock.fileName] {
+      guard let process = try holder(of: lock) else { continue }
+      guard kill(process, SIGTERM) == 0 || errno == ESRCH else {
+        throw ToolError.system("cannot stop process \(process)", errno)
+      }
+      while Self.isAlive(process) {
+        guard patience.wait() else {
+          throw ToolError(
+            .temporary, "process \(process) has not ended within \(time)",
+            hint:
+              "it may still answer open calls; `kill -9 \(process)` ends it at once, and loses no acknowledged write")
+        }
+      }
+      stopped.append(process)
+    }
+    let output = Output.standard()
+    guard !options.json else {
+      return try output.line(["storage": .string(directory), "stopped": .array(stopped.map { .integer(Int64($0)) })])
+    }
+    try output.line(SafeText.line(stopped.isEmpty ? "no node is running in \(directory)" : "stopped \(directory)"))
+  }
+
+  /// The id in a lock file may be that of another container, so only a process that has the file open counts.
+  private func holder(of lock: String) throws(ToolError) -> Int32? {
+    // A process that has just taken the lock has yet to write its id.
+    for _ in 0..<50 {
+      guard let process = NodeLock.holder(of: lock) else { return nil }
+      let (folder, file) = ("/proc/\(process)/fd", FileIdentity(path: lock))
+      if System.names(in: folder).contains(where: { FileIdentity(path: "\(folder)/\($0)") == file }) { return process }
+      usleep(10_000)
+    }
+    throw ToolError(
+      .refused, "the node runs as another user, or in another container", hint: "stop it there, or by its supervisor")
+  }
+
+  /// A process whose parent does not collect its status stays as a zombie, which has only its first thread.
+  private static func isAlive(_ process: Int32) -> Bool {
+    access("/proc/\(process)/cwd", F_OK) == 0 || System.names(in: "/proc/\(process)/task").count > 3
+  }
+}
