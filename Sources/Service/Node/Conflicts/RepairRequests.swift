@@ -4,13 +4,23 @@ import JSON
 
 /// Turns lost writes into requests of the method `write`, which hold only while their records are as they are now.
 package struct RepairRequests {
+  /// The writes that have lost one record in one merge. They share a request, since the condition of a second would fail.
+  private struct Repair {
+    let record: StepWrites.Record
+    /// That of the first winner. A write that comes after it was lost in another merge.
+    let place: UInt64
+    /// Each with the parts of the record that its winners have overwritten.
+    var losers: [ConflictMark.Write: (effect: RecordEffect, paths: [FieldPath])] = [:]
+  }
+
   /// How many lost writes are no changes of records: those of programs, models and the schema.
   package private(set) var skippedCount = 0
   private let view: DatabaseView
   private let emit: ([Change]) throws -> Void
-  /// The record as the writes would make it that have lost it to one winner. They share a request, since the condition
-  /// of a second one would fail.
-  private var pending: (mark: ConflictMark, record: StepWrites.Record, now: Value?, wanted: Value?)?
+  private var repairs: [Repair] = []
+  private var lastRepairs: [[UInt8]: Int] = [:]
+  /// They are sent last: one that holds now would make the condition of a repair fail.
+  private var refused: [[Change]] = []
   /// The records after the requests for ignored writes, which build on each other.
   private var expected: [[UInt8]: Value?] = [:]
 
@@ -19,12 +29,16 @@ package struct RepairRequests {
   }
 
   package mutating func add(_ conflict: Conflict) throws {
-    if pending?.mark.winner != conflict.mark.winner || pending?.mark.record != conflict.mark.record { try finish() }
     switch conflict.cause {
-    case .replaced(let record, let loser, _):
-      let now = try view.get(record.collection, record.key)
-      let wanted = try redo(loser, on: pending == nil ? now : pending?.wanted, record.collection)
-      pending = (conflict.mark, record, now, wanted)
+    case .replaced(let record, let loser, let winner):
+      let mark = conflict.mark
+      var number = repairs.count
+      if let last = lastRepairs[record.target], mark.loser.place < repairs[last].place { number = last }
+      if number == repairs.count { repairs.append(Repair(record: record, place: mark.place)) }
+      lastRepairs[record.target] = number
+      let paths: [FieldPath] =
+        loser.isWhole && winner.isWhole ? [[]] : RecordEffect.overlap(loser.changed, winner.overwritten)
+      repairs[number].losers[mark.loser, default: (effect: loser, paths: [])].paths += paths
     case .refused(let outcome):
       guard var changes = conflict.write.changes else { return skippedCount += 1 }
       if outcome.kind == .ignored {
@@ -34,26 +48,43 @@ package struct RepairRequests {
       } else if changes.count == 1, changes[0].kind != .patch, changes[0].condition == nil {
         changes[0].condition = .init(try view.get(changes[0].collection, changes[0].value))
       }
-      try emit(changes)
+      refused.append(changes)
     }
   }
 
-  /// Call it after the last conflict.
-  package mutating func finish() throws {
-    guard let (_, record, now, wanted) = pending.take(),
-      try record.collection.storedJSON(now) != record.collection.storedJSON(wanted)
-    else { return }
-    try emit([Change(wanted == .none ? .delete : .put, record.collection, wanted ?? record.key, if: .init(now))])
+  /// Emits the requests. Call it after the last conflict.
+  package func finish() throws {
+    for repair in repairs {
+      let (collection, key) = (repair.record.collection, repair.record.key)
+      let now: Value? = try view.get(collection, key)
+      var (wanted, isPutBack) = (now, false)
+      let losers = repair.losers.sorted { ($0.key.place, $0.key.number) < ($1.key.place, $1.key.number) }
+      for (_, loser) in losers {
+        // Putting a whole record back also undoes what the later writes had kept.
+        let paths = isPutBack ? loser.paths + loser.effect.changed : loser.paths
+        wanted = try redo(loser.effect, at: paths, on: wanted, collection)
+        if paths.contains(where: \.isEmpty) { isPutBack = true }
+      }
+      guard try collection.storedJSON(now) != collection.storedJSON(wanted) else { continue }
+      try emit([Change(wanted == .none ? .delete : .put, collection, wanted ?? key, if: .init(now))])
+    }
+    for changes in refused { try emit(changes) }
   }
 
-  private func redo(_ lost: RecordEffect, on value: Value?, _ collection: RecordCollection) throws -> Value? {
+  /// Makes a lost write again, but only in the fields of some paths. The others may have kept its sums, or have newer work.
+  private func redo(
+    _ lost: RecordEffect, at paths: [FieldPath], on value: Value?, _ collection: RecordCollection
+  ) throws -> Value? {
     guard !lost.after.isNull else { return .none }
-    guard let value, !lost.isWhole, var object = try collection.json(value).object else {
+    guard let value, !paths.contains(where: \.isEmpty), var object = try collection.json(value).object else {
       return .some(try collection.record(lost.after))
     }
-    if let patched = try? lost.change?.patching(value) { return .some(patched) }
-    // A program, or a patch whose conditions fail now, gets its fields back as it left them.
-    for name in lost.changed.compactMap(\.first?.text) { object[name] = lost.after[name] }
+    // A put, a program, or a patch whose conditions fail now, gets its fields back as it left them.
+    var source = lost.after
+    if lost.change?.kind == .patch, let patched = try? lost.change?.patching(value) {
+      source = try collection.json(patched)
+    }
+    for name in paths.compactMap(\.first?.text) { object[name] = source[name] }
     return .some(try collection.record(.object(object)))
   }
 
