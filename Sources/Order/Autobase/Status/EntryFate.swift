@@ -38,7 +38,7 @@ extension Autobase {
     if before == 0 { return entry.key == key ? .applied : .skipped }
     guard let old = try system.member(entry.key, at: before), !old.isRemoved else { return .skipped }
     let end = try system.member(entry.key, at: high)?.length ?? 0
-    if end == entry.length || old.length == 0 { return .applied }
+    if end == entry.length { return .applied }
 
     // Skipped entries leave no state. So the first batch of a writer that was added again includes them, too.
     if let message = storedMessage(entry) { return message.batch > end - entry.length ? .applied : .skipped }
