@@ -180,6 +180,12 @@ package struct Compaction {
       }
       try node.base.storeChain()
       for part in try parts() { try part.log.setCut(part.cut) }
+      // A log that the node has skipped exists only for its cut, and is one of the registry all the same.
+      for writer in logs {
+        let log = try node.store.get(key: writer.key)
+        guard try log.userData(UserDataKey.referrer) == nil else { continue }
+        try log.setUserData(UserDataKey.referrer, node.base.key.bytes)
+      }
     }
   }
 
