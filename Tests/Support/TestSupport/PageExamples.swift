@@ -12,9 +12,12 @@ public enum PageExamples {
     for (name, target) in links where symlink(target, folder.file(name)) != 0 {
       throw CommandError("cannot link to \(target)")
     }
-    let setUp = Transcript.Step("kill() { kill_and_wait \"$@\"; }", line: 0)
-    return try Transcript([setUp] + Transcript(document: text).steps)
-      .failures(in: folder, shell: "/bin/bash", environment: ["HYPERTOOLS_TIMEOUT": "2m"])
+    var transcript = Transcript(document: text)
+    transcript.isPasted = path.contains(/(^|\/)(README|\d\d-[a-z-]+)\.md$/)
+    if !transcript.isPasted {
+      transcript.steps.insert(Transcript.Step("kill() { kill_and_wait \"$@\"; }", line: 0), at: 0)
+    }
+    return try transcript.failures(in: folder, shell: "/bin/bash", environment: ["HYPERTOOLS_TIMEOUT": "2m"])
   }
 
   /// Moves the ports 8000 to 9999 of 127.0.0.1 to a random loopback address, so that pages can run side by side. The

@@ -19,6 +19,8 @@ public struct Transcript: Sendable {
   }
 
   public var steps: [Step]
+  /// Whether the shell goes on at once after a command in the background, as it does when the commands are pasted.
+  var isPasted = false
 
   public init(_ steps: [Step]) { self.steps = steps }
 
@@ -42,7 +44,7 @@ public struct Transcript: Sendable {
       ).run()
     }
     // A node that `registry-admin start` has started is no job of the shell.
-    let stop = ["-name", "node.log", "-execdir", Command.tool("registry-admin"), "stop", "--store", ".", ";"]
+    let stop = try ["-name", "node.log", "-execdir", Command.tool("registry-admin"), "stop", "--store", ".", ";"]
     _ = try Command("find", [work.path, folder.path] + stop, environment: ["PATH": "/usr/bin:/bin"]).run()
 
     var failures = judge(folder, shellSaid: try? end.map { "status \($0.status) \($0.messages)" }.get())
@@ -73,10 +75,10 @@ public struct Transcript: Sendable {
       script += "{ \(step.command)\n} >'\(file).out' 2>\(step.errors == nil ? "&1" : "'\(file).err'")"
       script += " </dev/null\n_last=$?\n"
       for (kind, lines) in [("out", step.output), ("err", step.errors ?? [])]
-      where step.command.hasSuffix("&") && !lines.isEmpty {
+      where step.command.hasSuffix("&") && !lines.isEmpty && !isPasted {
         script += "await has_lines \(lines.count { $0 != "..." }) '\(file).\(kind)'\n"
       }
-      for line in step.awaited {
+      for line in step.awaited where !isPasted {
         let pattern = line.replacing(/[\\\[.*^$]/) { "\\\($0.0)" }.replacing("…", with: ".*").replacing(
           "'", with: "'\\''")
         script += "await grep -qx -e '\(pattern)' '\(file).out'\n"

@@ -6,6 +6,8 @@ import NodeToolKit
 import RegistryNode
 import StoreToolKit
 import ToolKit
+import Transport
+import TransportToolKit
 
 struct StartCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -16,7 +18,7 @@ struct StartCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   @Option(
-    name: .customLong("without"), parsing: .unconditional,
+    name: .customLong("without"), parsing: .unconditionalSingleValue,
     help: ArgumentHelp("Drop this saved option, such as backup; repeatable.", valueName: "option"))
   var dropped: [String] = []
 
