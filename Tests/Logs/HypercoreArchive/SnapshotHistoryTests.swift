@@ -194,6 +194,17 @@ import Testing
     #expect(ThinningRule.protected([0, 1], of: world.histories.summaries) == (later == 7 ? [1] : [0, 1]))
   }
 
+  @Test(arguments: [6, 8] as [UInt64]) func unsentWritesAlsoKeepTheLastIncompleteSnapshot(later: UInt64) {
+    var world = World(seed: 1)
+    for (index, length) in [7, 8, 8, later].enumerated() {
+      world.backUp()
+      world.saved[index].summary.isComplete = index == 0 || index == 3
+      world.saved[index].summary.facts.isFresh = index == 3
+      world.saved[index].summary.facts.applied[Fixed32()] = length
+    }
+    #expect(ThinningRule.protected([0, 1, 2, 3], of: world.histories.summaries) == (later == 8 ? [3] : [0, 2, 3]))
+  }
+
   @Test(arguments: [0, 1] as [UInt64]) func aLongerLogStaysUnlessItWasTruncated(fork: UInt64) {
     var world = World(seed: 1)
     for (index, head) in ([(0, 8), (0, 10), (fork, 5), (fork, 6)] as [(UInt64, UInt64)]).enumerated() {

@@ -31,16 +31,20 @@ package struct ThinningRule {
   /// The snapshots with more of a log than all later ones, where no signed view carries its content on: any log of a store
   /// without a database, and the writes that a node has applied while it may have been cut off.
   private static func withLastCopies(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
-    var heads: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
+    var headsOfAll: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
+    var headsOfComplete = headsOfAll
     return byTime(history, all).reversed().filter { position in
-      guard case let summary = all[position], summary.isComplete else { return false }
+      let summary = all[position]
       // A snapshot of 0.4.0 does not tell the writers, except for its own node.
       let applied = summary.facts.applied
       let logs = applied.isEmpty ? summary.logs : applied.mapValues { (fork: 0, length: $0) }
-      defer { heads.merge(logs) { $0 < $1 ? $1 : $0 } }
+      // A node that is cut off cannot fetch files, so its last writes may be only in an incomplete snapshot.
+      let heads = summary.isComplete ? headsOfComplete : headsOfAll
+      headsOfAll.merge(logs) { $0 < $1 ? $1 : $0 }
+      if summary.isComplete { headsOfComplete.merge(logs) { $0 < $1 ? $1 : $0 } }
       return logs.contains { key, head in
         let mayBeUnsent = !summary.facts.isFresh && (key == summary.node || !applied.isEmpty)
-        return (summary.database == nil || mayBeUnsent) && heads[key] ?? (0, 0) < head
+        return (summary.database == nil ? summary.isComplete : mayBeUnsent) && heads[key] ?? (0, 0) < head
       }
     }
   }
