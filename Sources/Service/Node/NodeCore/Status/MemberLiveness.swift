@@ -18,7 +18,18 @@ struct MemberLiveness {
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
     return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + privacyLeaks(name)
-      + clocks(name) + missingVotes(name)
+      + clocks(name) + missingVotes(name) + [ownMissingVote].compactMap(\.self)
+  }
+
+  /// A fast-forward is harmless in itself, but one to a wrong checkpoint never ends. Other obstacles are problems anyway.
+  private var ownMissingVote: NodeWait? {
+    guard let own = status.live?.nodes?.first(where: { $0.key == status.base.localKey }),
+      let obstacle = own.voteObstacle,
+      obstacle.isLasting, NodeStatus.Reason(rawValue: obstacle.reason) == .fastForward
+    else { return nil }
+    let cause = status.waits.first { $0.knownReason == .fastForward }?.text ?? "its checkpoint"
+    return NodeWait(
+      .cannotVote, "this node cannot vote, and its records may be old: it waits for \(cause)", from: [own.key])
   }
 
   /// Reports the other indexers that are up, but cannot vote. Nothing else shows that before their votes are needed.
