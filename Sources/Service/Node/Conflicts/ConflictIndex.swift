@@ -24,6 +24,8 @@ package struct ConflictIndex: Equatable, Sendable {
   /// By kind, so that the refusals of a job queue do not push the replaced writes out.
   private(set) var marks: [ConflictKind: [ConflictMark]] = [:]
   private(set) var gaps: [Gap] = []
+  /// How many steps had not seen writes that a compaction has erased. It is not in the file.
+  package private(set) var uncheckedCount = 0
 
   /// How many marks of each kind are kept.
   package static let markCount = 1_000
@@ -50,6 +52,7 @@ package struct ConflictIndex: Equatable, Sendable {
     for _ in 0..<limit {
       guard let finding = try finder.next() else { return false }
       if let lengths = finding.gap {
+        if finding.isMerge, finding.missingPlace < order.start { uncheckedCount += 1 }
         if let last = gaps.last?.lengths, last.overlaps(lengths) || gaps.count == Self.gapCount {
           gaps[gaps.count - 1].lengths = last.lowerBound...max(last.upperBound, lengths.upperBound)
         } else {

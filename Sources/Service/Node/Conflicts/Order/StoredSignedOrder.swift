@@ -33,7 +33,7 @@ package final class StoredSignedOrder: SignedOrder {
   private var system = Hyperbee(MemoryLog())
   private var logs: [Fixed32: Hypercore] = [:]
   /// The first place that a compaction has kept.
-  private var start: UInt64 = 0
+  private(set) var start: UInt64 = 0
   private var lastMessage: (entry: Checkout, message: OplogMessage)?
 
   package var end: UInt64 { extent.system.length }

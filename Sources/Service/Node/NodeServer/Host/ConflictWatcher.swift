@@ -34,6 +34,7 @@ package final class ConflictWatcher: @unchecked Sendable {
   private var working: ConflictIndex
   private var saved: (counts: ConflictCounts, place: UInt64)
   private var logged: ConflictCounts
+  private var loggedUncheckedCount = 0
   private var open: (order: StoredSignedOrder, finder: ConflictFinder)?
   private var (sliceEnd, lastLine, lastSettled): (UInt64, UInt64?, UInt64) = (0, nil, 0)
 
@@ -96,7 +97,7 @@ package final class ConflictWatcher: @unchecked Sendable {
     order.beforeRead = { [unowned self] in try pause() }
     sliceEnd = TransportLoop.now + 10
     if !working.fits(order) {
-      (working, open, logged) = (ConflictIndex(), nil, ConflictCounts())
+      (working, open, logged, loggedUncheckedCount) = (ConflictIndex(), nil, ConflictCounts(), 0)
       published.withLock { $0 = working }
     } else if retriesGaps, let earlier = try working.beforeFilledGap(in: order) {
       (working, open) = (earlier, nil)
@@ -136,6 +137,12 @@ package final class ConflictWatcher: @unchecked Sendable {
   }
 
   private func log() {
+    if case let count = index.uncheckedCount, exchange(&loggedUncheckedCount, with: count) < count {
+      reporter.notice(
+        "A merge may have replaced writes whose history this node has compacted. Run `ab-linearize conflicts` at another node",
+        event: "conflicts")
+      lastLine = TransportLoop.now
+    }
     var new = index.counts
     guard new.ofMerges > logged.ofMerges else { return }
     let old = exchange(&logged, with: new)
