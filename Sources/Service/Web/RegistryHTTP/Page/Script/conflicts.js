@@ -2,7 +2,10 @@
 // The writes that were stored and then lost, each beside the one that has replaced it.
 
 /**
- * @typedef {{ entry: string, operation?: { name: string, request: unknown }, value?: Record<string, unknown> | null }} Side
+ * @typedef {object} Side
+ * @property {string} entry
+ * @property {{ name: string, request: unknown }} [operation]
+ * @property {Record<string, unknown> | null} [value]
  * @typedef {object} Conflict
  * @property {string} position
  * @property {string} [collection]
@@ -17,7 +20,8 @@
 async function showConflicts() {
   try {
     /** @type {ConflictList[]} */
-    const [replaced, refused] = await Promise.all(['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
+    const [replaced, refused] = await Promise.all(
+      ['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
     fill($('conflicts'), ...conflictSection('Replaced by a write that had not seen them', replaced),
       ...conflictSection('Stored, and then refused', refused),
       commandBlock('Print them as requests to send again, on a node', 'ab-linearize conflicts --requests'))
@@ -53,12 +57,14 @@ function conflictCard({ position, collection, key, outcome, reason, lost, winner
  */
 function bothValues(lost, winner) {
   /** @type {(title: string, side: Side) => Child} */
-  const head = (title, { entry, operation }) => make('th', {}, foreign(`${title}: ${operation ? operation.name : ''}, ${entry}`))
+  const head = (title, { entry, operation }) =>
+    make('th', {}, foreign(`${title}: ${operation ? operation.name : ''}, ${entry}`))
   const rows = Object.keys({ ...lost.value, ...winner.value }).map((field) => {
     const texts = [lost, winner].map(({ value }) => value ? JSON.stringify(value[field]) || '' : '(deleted)')
     return make('tr', { className: texts[0] === texts[1] ? 'soft' : 'differs' },
       ...[field, ...texts].map((text) => make('td', {}, foreign(text))))
   })
-  return make('table', {}, make('thead', {}, make('tr', {}, make('th', {}, 'Field'), head('Lost', lost), head('Won', winner))),
+  const titles = make('tr', {}, make('th', {}, 'Field'), head('Lost', lost), head('Won', winner))
+  return make('table', {}, make('thead', {}, titles),
     make('tbody', {}, ...rows))
 }
