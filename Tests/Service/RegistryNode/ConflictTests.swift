@@ -187,6 +187,24 @@ import Testing
     #expect(try kinds(cluster, merge(["a": ["b": 2]]), merge(["a": nil])) == ["replaced"])
   }
 
+  @Test func aRepairKeepsLaterWorkOnOtherMembers() throws {
+    let cluster = try cluster(seed: 11)
+    func merge(_ more: JSON) -> (String, JSON) { ("patch-row", ["id": 1, ".merge": ["more": more]]) }
+    cluster.call(at: 0, "put-row", ["id": 1, "more": ["x": 0, "y": 0]])
+    #expect(try kinds(cluster, merge(["x": 1, "y": 1]), merge(["x": 2])) == ["replaced"])
+    cluster.call(at: 0, [merge(["y": 99])])
+    try join(cluster)
+    let order = try order(at: cluster.members[0])
+    var values: [JSON?] = []
+    var repairs = RepairRequests(order.view) { values += try $0.map { try $0.json()["record"]?["more"] } }
+    let finder = try ConflictFinder(order)
+    while let finding = try finder.next() {
+      for mark in finding.marks { try repairs.add(try #require(try finder.conflict(at: mark))) }
+    }
+    try repairs.finish()
+    #expect(values == [["x": 1, "y": 99]])
+  }
+
   @Test func aProgramLosesToAPutButReplacesNothing() throws {
     let cluster = try cluster(seed: 10, of: Bank.definition())
     let transfer: (String, JSON) = ("transfer", ["from": 1, "to": 2, "amount": 3])

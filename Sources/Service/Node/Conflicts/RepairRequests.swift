@@ -76,7 +76,9 @@ package struct RepairRequests {
     _ lost: RecordEffect, at paths: [FieldPath], on value: Value?, _ collection: RecordCollection
   ) throws -> Value? {
     guard !lost.after.isNull else { return .none }
-    guard let value, !paths.contains(where: \.isEmpty), var object = try collection.json(value).object else {
+    guard let value, !paths.contains(where: \.isEmpty), case var object = try collection.json(value),
+      object.object != nil
+    else {
       return .some(try collection.record(lost.after))
     }
     // A put, a program, or a patch whose conditions fail now, gets its fields back as it left them.
@@ -84,8 +86,17 @@ package struct RepairRequests {
     if lost.change?.kind == .patch, let patched = try? lost.change?.patching(value) {
       source = try collection.json(patched)
     }
-    for name in paths.compactMap(\.first?.text) { object[name] = source[name] }
-    return .some(try collection.record(.object(object)))
+    for path in paths { object = Self.copying(path[...], from: source, to: object) ?? object }
+    return .some(try collection.record(object))
+  }
+
+  /// `target` with what `source` has at a path, and otherwise unchanged.
+  private static func copying(_ path: FieldPath.SubSequence, from source: JSON?, to target: JSON?) -> JSON? {
+    guard let name = path.first?.text, var object = target?.object ?? source?.object.map({ _ in JSONObject() }) else {
+      return source
+    }
+    object[name] = copying(path.dropFirst(), from: source?[name], to: object[name])
+    return .object(object)
   }
 
   private mutating func chained(_ asked: Change) throws -> Change {
