@@ -1,4 +1,5 @@
 import ArgumentParser
+import NodeToolKit
 import RegistryNode
 import ToolKit
 
@@ -7,7 +8,7 @@ struct StageOptionsCommand: ParsableCommand {
     commandName: "stage-options", abstract: "Print those options of run that a stage takes, quoted for a shell.",
     shouldDisplay: false)
 
-  @Argument(help: "peers, order or calls; init; or check, for `rpc-serve --check`.")
+  @Argument(help: "peers, order or calls; init; check, for `rpc-serve --check`; or last-run.")
   var stage: String
 
   @Argument(parsing: .postTerminator, help: "The options of run.")
@@ -18,6 +19,7 @@ struct StageOptionsCommand: ParsableCommand {
   ]
 
   func run() throws {
+    if stage == "last-run" { return try compareWithLastRun() }
     guard NodeStage(rawValue: stage) != nil || stage == "init" || stage == "check" else {
       throw ValidationError("no stage is called \(stage)")
     }
@@ -30,6 +32,15 @@ struct StageOptionsCommand: ParsableCommand {
     if stage == "check", words.contains(where: { $0.hasPrefix("--join") }) { taken.append("--joins") }
     if stage == "check", words.contains("--private") { taken.append("--founds-private") }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
+  }
+
+  /// No stage has all options of its node, so none can do this.
+  private func compareWithLastRun() throws {
+    let command = try RunCommand.parse(words)
+    let directory = try command.location.resolve().path
+    guard NodeLock.holder(directory: directory) == nil else { return }
+    command.warnOfLosses()
+    LastRun(directory: directory).record(try OptionList(words: command.serverOptions))
   }
 
   private func takes(_ option: String) -> Bool {

@@ -1,3 +1,5 @@
+import ToolKit
+
 /// The addresses and protections with which a node last served, so that a restart can tell which ones it lacks.
 package struct LastRun {
   private let path: String
@@ -11,17 +13,17 @@ package struct LastRun {
     "--drives": "this node keeps no replicas of models",
   ]
   private static let ofWriters = ["--allow-write", "--admin", "--rights", "--open-write"]
+  /// Stands for the unknown options of the node whose backup was restored.
+  private static let restored = "--restored"
 
   package init(directory: String) { path = directory + "/node.last-run" }
 
-  /// Errors are ignored, since a node must also start on a full disk.
-  package func record(_ options: OptionList) {
-    let kept = options.absolute.filter { option in
-      Self.addresses.contains(option.name) ? option.value != "none" : Self.consequences[option.name] != nil
-    }
-    .filter { $0.name != "--http-read" || $0.value == "token" }
-    guard (try? OptionList(file: path)) != kept else { return }
-    try? kept.write(to: path, comment: "The addresses and protections of the node's last run. Edits have no effect.")
+  package func record(_ options: OptionList) { write(Self.watched(options)) }
+
+  package func recordRestore() {
+    var list = OptionList()
+    list.append(Self.restored, nil)
+    write(list)
   }
 
   /// A sentence for each option of the last run that `options` lacks.
@@ -29,17 +31,43 @@ package struct LastRun {
   /// - Parameter known: names whose change the user has been told of.
   package func losses(in options: OptionList, except known: [String] = []) -> [String] {
     guard let last = try? OptionList(file: path) else { return [] }
-    let present = options.absolute
+    let (present, namesWriters) = (Self.watched(options), Self.ofWriters.contains(where: options.names.contains))
+    if last.names == [Self.restored] {
+      let lacking =
+        (namesWriters ? [] : ["--rights"]) + ["--write-log", "--backup"].filter { !present.names.contains($0) }
+      let text = "a backup keeps no options: if the old node had \(lacking.joined(separator: " or ")), give that again"
+      return lacking.isEmpty ? [] : [text]
+    }
     return last.names.filter { !known.contains($0) }.compactMap { name in
       guard var consequence = Self.consequences[name] else {
         let lost = last[name].filter { !present.options.contains($0) }
         return lost.options.isEmpty ? nil : "the last run had \(lost.text): others may not find this node"
       }
-      guard present[name].options.isEmpty else { return nil }
-      if Self.ofWriters.contains(name), !Self.ofWriters.contains(where: present.names.contains) {
+      guard !present.names.contains(name), !name.hasPrefix("--http") || present.names.contains("--http") else {
+        return nil
+      }
+      if Self.ofWriters.contains(name), !namesWriters {
         consequence = "unless the database has grants, every user of this machine may now write"
       }
       return "the last run had \(last[name].text): \(consequence)"
     }
+  }
+
+  /// A setting protects as its option does.
+  private static func watched(_ options: OptionList) -> OptionList {
+    var all = options.absolute
+    if all.names.contains("--http"), !all.names.contains("--http-read") {
+      all.append("--http-read", (try? Settings())?.value(.httpRead))
+    }
+    return all.filter { option in
+      if option.name == "--http-read" { return option.value == "token" }
+      return addresses.contains(option.name) ? option.value != "none" : consequences[option.name] != nil
+    }
+  }
+
+  /// Errors are ignored, since a node must also start on a full disk.
+  private func write(_ options: OptionList) {
+    guard (try? OptionList(file: path)) != options else { return }
+    try? options.write(to: path, comment: "The addresses and protections of the node's last run.")
   }
 }

@@ -24,8 +24,10 @@ package struct OptionList: Equatable {
     "--join-file",
   ]
 
+  package init() {}
+
   /// The command has no other arguments, so a word without a dash is the value of the option before it.
-  package init(words: [String] = []) throws(ToolError) {
+  package init(words: [String]) throws(ToolError) {
     for word in words {
       if word.hasPrefix("-"), word != "-" {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
@@ -56,6 +58,11 @@ package struct OptionList: Equatable {
 
   package subscript(name: String) -> Self { filter { $0.name == name } }
 
+  /// The names for which the two lists have other options.
+  package func names(differingFrom other: Self) -> [String] {
+    other.updated(with: self).names.filter { self[$0] != other[$0] }
+  }
+
   /// These options, in which each given one replaces all of its name.
   package func updated(with given: Self) -> Self {
     var list = filter { !given.names.contains($0.name) }
@@ -77,16 +84,24 @@ package struct OptionList: Equatable {
     if ofFiles.contains(name) {
       // A URL must still be refused as a backup folder.
       let isKept = value == "-" || name == "--backup" && (try? BackupFolder.parse(value)) == nil
-      return isKept ? value : Folder.absolute(value)
+      return isKept ? value : absolute(path: value)
     }
     if ["--listen", "--http", "--peer"].contains(name) {
       if UInt16(value) != nil { return "127.0.0.1:" + value }
       let start = value.hasPrefix("unix:") ? value.startIndex : value.firstIndex(of: "@").map(value.index(after:))
       guard let start, value[start...].hasPrefix("unix:") else { return value }
-      return value[..<start] + "unix:" + Folder.absolute(String(value[start...].dropFirst(5)))
+      return value[..<start] + "unix:" + absolute(path: String(value[start...].dropFirst(5)))
     }
     guard ["--exec", "--exec-lines"].contains(name), let end = value.firstIndex(of: "=") else { return value }
     return value[...end] + "cd \(SafeText.word(Folder.absolute("."))) || exit; " + value[end...].dropFirst()
+  }
+
+  /// A path with `..` would need the working directory to stay.
+  private static func absolute(path: String) -> String {
+    let parts = Folder.absolute(path).split(separator: "/")
+    guard let last = parts.lastIndex(of: ".."), let start = Folder.resolved("/" + parts[...last].joined(separator: "/"))
+    else { return Folder.absolute(path) }
+    return Folder.absolute(([start[...]] + parts[(last + 1)...]).joined(separator: "/"))
   }
 
   // MARK: Files
@@ -102,11 +117,16 @@ package struct OptionList: Equatable {
       if line.isEmpty || line.hasPrefix("#") { continue }
       let name = line.prefix { !$0.isWhitespace && $0 != "=" }
       var value: String? = String(Self.trimmed(line[name.endIndex...].dropFirst()))
-      if value?.hasPrefix("\"") == true { value = (try? JSON(parsing: value ?? ""))?.string }
-      guard name.hasPrefix("-"), let value, !value.hasPrefix("'") else {
+      if let text = value, !Self.isPlain(text) { value = text.isEmpty ? "" : (try? JSON(parsing: text))?.string }
+      guard name.hasPrefix("-"), let value else {
         throw ToolError(
           .usage, "\(path):\(number): not an option",
-          hint: "a line has one option, such as --listen 9001, with no quotes or those of a JSON string")
+          hint: "a line has one option, such as --listen 9001, and no comment; quotes are those of a JSON string")
+      }
+      if Self.ofFiles.contains(String(name)) && !value.hasPrefix("/")
+        || value.hasPrefix("unix:") && !value.hasPrefix("unix:/")
+      {
+        throw ToolError(.usage, "\(path):\(number): \(name) needs an absolute path")
       }
       append(String(name), line.endIndex == name.endIndex ? nil : value)
     }
@@ -116,15 +136,17 @@ package struct OptionList: Equatable {
     let file = try AtomicFile(path, mode: 0o600)
     try file.output.line("# " + comment)
     for option in options {
-      let value = option.value.map { value in
-        let quoted = JSON.string(value).text()
-        let isPlain = quoted == "\"\(value)\"" && Self.trimmed(value[...]) == value && value.first ?? "'" != "'"
-        return " " + (isPlain ? value : quoted)
-      }
+      let value = option.value.map { " " + (Self.isPlain($0) ? $0 : JSON.string($0).text()) }
       try file.output.line(option.name + (value ?? ""))
     }
     try file.commit()
     StoreOwner.handOver(path)
+  }
+
+  /// Whether a value can stand without quotes. One that looks like a shell's quotes or comment cannot.
+  private static func isPlain(_ value: String) -> Bool {
+    !value.isEmpty && trimmed(value[...]) == value && !"\"'".contains(value.prefix(1)) && !value.contains(" #")
+      && value.utf8.allSatisfy { $0 >= 0x20 }
   }
 
   private static func trimmed(_ text: Substring) -> Substring {

@@ -6,6 +6,7 @@ import Glibc
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
+import NodeToolKit
 import Registry
 import RegistryNode
 import RegistryToolKit
@@ -42,6 +43,7 @@ extension RestoreCommand {
     let restored = try restoration.run(reader, of: snapshot?.repository, to: path, verdict: inspector.judge) {
       try Restored($0, options)
     }
+    if !isDryRun, restored != nil { LastRun(directory: path).recordRestore() }
     try report(reader.manifest, snapshot?.number, path, restored)
     if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {

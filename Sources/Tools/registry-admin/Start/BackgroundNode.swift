@@ -48,7 +48,9 @@ struct BackgroundNode {
       try requireRunning()
       lines = self.lines()
       addresses = lines.filter { $0.hasPrefix("listening ") }.map { String($0.dropFirst(10)) }
-      let isFound = addresses.contains { !$0.contains(":") } || lines.contains { $0.contains(": error: ") }
+      // A node that the DHT does not know can still serve at another address.
+      let hasOtherWay = addresses.contains { $0.contains("@") } && lines.contains { $0.contains(": error: ") }
+      let isFound = addresses.contains { !$0.contains(":") } || hasOtherWay
       isReady = !signal.isEmpty && (!awaitsDHT || isFound)
       clusterWait = lines.lazy.compactMap { Self.text(after: "waiting for the cluster: ", in: $0) }.first
     } while !isReady && clusterWait == nil && patience.wait()

@@ -15,10 +15,14 @@ struct SavedOptions {
   private static let fileOfOriginal = "/node.options.original"
   /// These have done their work once the store has a database. An invitation is a secret, too.
   private static let ofFirstStart: Set = ["--join", "--join-file", "--base", "--schema", "--private", "--system"]
-  private static let ofSupervisors = ["--check", "--ready-fd", "--calls-only"]
+  /// `start` decides these itself.
+  private static let reserved: Set = [
+    "--check", "--ready-fd", "--calls-only", "-s", "--store", "--storage", "--json", "-h", "--help", "--version", "-q",
+    "--quiet", "--errors",
+  ]
 
   init(directory: String, given: OptionList, dropped: [String], hasDatabase: Bool) throws {
-    if let name = given.names.first(where: Self.ofSupervisors.contains) {
+    if let name = given.names.first(where: Self.reserved.contains) {
       throw ValidationError("start does not take \(name); `registry-admin run` does")
     }
     let dropped = dropped.map { "--" + $0.drop { $0 == "-" } }
@@ -27,13 +31,16 @@ struct SavedOptions {
     }
     self.directory = directory
     old = try OptionList(file: directory + Self.file)?.filter { !hasDatabase || !Self.ofFirstStart.contains($0.name) }
+    if let name = old?.names.first(where: Self.reserved.contains) {
+      throw ToolError(.usage, "\(directory + Self.file): \(name) cannot be saved")
+    }
     for name in dropped where old?.names.contains(name) != true { Messages.warning("\(name) is not a saved option") }
-    var all = try (old ?? OptionList()).filter { !dropped.contains($0.name) }.updated(with: given.absolute)
+    var all = (old ?? OptionList()).filter { !dropped.contains($0.name) }.updated(with: given.absolute)
     // The shell of the next start may lack these variables.
-    let hasHTTP = all.names.contains("--http")
+    let (hasHTTP, hasOwnFile) = (all.names.contains("--http"), System.environment("HYPERTOOLS_CONFIG") != nil)
     for setting in [Settings.Name.dht] + (hasHTTP ? [.httpRead, .httpURL] : []) {
       guard case let name = "--" + setting.rawValue, !(all.names + dropped).contains(name), !all.options.isEmpty,
-        let value = System.environment(setting.variable)
+        let value = try hasOwnFile ? Settings().value(setting) : System.environment(setting.variable)
       else { continue }
       all.append(name, value)
     }
@@ -42,11 +49,15 @@ struct SavedOptions {
     (self.all, new) = (all, all.filter { waits || !Self.ofFirstStart.contains($0.name) })
   }
 
-  var changedNames: [String] {
-    (old ?? new.filter { _ in false }).updated(with: new).names.filter { old?[$0].options ?? [] != new[$0].options }
-  }
+  var changedNames: [String] { new.names(differingFrom: old ?? OptionList()) }
 
-  func requireAny() throws(ToolError) {
+  /// Finds what would otherwise show only after a database is created.
+  func requireUsable() throws(ToolError) {
+    for option in all.options where ["--rights", "--http-tokens", "--upstream-token"].contains(option.name) {
+      if let path = option.value, access(path, R_OK) != 0 {
+        throw .system("cannot open \(path) of \(option.name)", errno)
+      }
+    }
     guard old == nil, all.options.isEmpty else { return }
     let original = directory + Self.fileOfOriginal
     throw ToolError(
@@ -56,12 +67,16 @@ struct SavedOptions {
       ] + (access(original, F_OK) == 0 ? ["this store is a copy; \(original) has the options of its original"] : []))
   }
 
-  func requireUnchanged() throws(ToolError) {
-    guard case let names = changedNames, !names.isEmpty else { return }
+  /// The running node may come from `run`, or be older than an edit of the file, so only its command line tells.
+  func requireSame(as process: Int32) throws(ToolError) {
+    guard old != nil || !new.options.isEmpty else { return }
+    let words = ProcessArguments.of(process).drop { !$0.hasPrefix("-") }
+    let running = ((try? OptionList(words: Array(words))) ?? OptionList())
+      .filter { !Self.reserved.contains($0.name) && ($0.name != "--sync" || new.names.contains("--sync")) }
+    let names = new.names(differingFrom: running).filter { !Self.ofFirstStart.contains($0) }
+    guard !names.isEmpty else { return }
     throw ToolError(
-      .refused,
-      "the node is running, "
-        + (old == nil ? "and has no saved options" : "so \(names.joined(separator: ", ")) cannot change"),
+      .refused, "the node is running with other options: \(names.joined(separator: ", "))",
       hint: "first run `registry-admin stop --store \(SafeText.word(directory))`")
   }
 
@@ -75,19 +90,27 @@ struct SavedOptions {
     }
   }
 
-  /// Writes the file, and says what has changed.
-  func save() throws(ToolError) {
-    let (path, names) = (directory + Self.file, changedNames)
-    guard old == nil || !names.isEmpty else { return }
-    do { try new.write(to: path, comment: "The options of `registry-admin start`, one on each line.") } catch {
-      throw ToolError(error.status, error.message, hint: "the node is running, but its options are not saved")
+  /// Saves the options before `start` runs, since the node outlives an interruption. If it fails, they are as before.
+  func saving<Result>(for start: () throws -> Result) throws -> Result {
+    let names = changedNames
+    guard old == nil || !names.isEmpty else { return try start() }
+    try write(new)
+    let result: Result
+    do { result = try start() } catch {
+      if let old { try write(old) } else { unlink(directory + Self.file) }
+      throw error
     }
-    guard let old else { return }
+    guard let old else { return result }
     for name in names {
       let (before, after) = (old[name].text, new[name].text)
       Messages.note(
         before.isEmpty ? "added \(after)" : after.isEmpty ? "dropped \(before)" : "changed \(before) to \(after)")
     }
+    return result
+  }
+
+  private func write(_ options: OptionList) throws(ToolError) {
+    try options.write(to: directory + Self.file, comment: "The options of `registry-admin start`, one on each line.")
   }
 
   /// Keeps an adopted copy from starting with the addresses, backup folder and audit log of its original.

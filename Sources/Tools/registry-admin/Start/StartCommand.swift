@@ -37,36 +37,49 @@ struct StartCommand: ParsableCommand {
   var words: [String] = []
 
   func run() throws {
-    let (path, sync) = try location.resolve()
-    let directory = Folder.absolute(path)
+    let directory = Folder.absolute(try location.resolve().path)
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
     let before = NodeRole(in: location)
     let saved = try SavedOptions(
       directory: directory, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])),
       dropped: dropped, hasDatabase: before != nil)
     var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
-    let running = try runningNode(in: directory, hasDatabase: before != nil, &patience)
-    if running == nil { try saved.requireAny() } else { try saved.requireUnchanged() }
+    try refuseAsRoot(in: directory)
+    if let process = try runningNode(in: directory, hasDatabase: before != nil, &patience) {
+      try saved.requireSame(as: process)
+    } else {
+      try saved.requireUsable()
+    }
 
     // The node must not depend on the working directory, or keep its disk from being unmounted.
     if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
     guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
-    let runWords = ["--store", directory, "--sync", sync.rawValue] + saved.all.words
+    let runWords = ["--store", directory] + saved.all.words
     let command = try saved.explainingErrors { try RunCommand.checked(runWords) }
     let waitsForCluster = before == nil && command.founding.cluster.isGiven
     if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
 
-    var node = running.map { BackgroundNode(running: $0, directory: directory, serverKey: before?.serverKey ?? "") }
-    if node == nil {
+    // Of two starts at once, the second finds the node of the first.
+    let lock = try NodeLog(directory: directory).open()
+    flock(lock, LOCK_EX)
+    let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience)
+    let node: BackgroundNode
+    if let running {
+      try saved.requireSame(as: running)
+      let key = NodeRole(in: command.location)?.serverKey ?? ""
+      node = BackgroundNode(running: running, directory: directory, serverKey: key)
+    } else {
       if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
-      node = try saved.explainingErrors {
-        try BackgroundNode(
-          starting: waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments(),
-          directory: directory, awaitsDHT: command.listen.contains { $0.address == .dht }, &patience)
+      let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
+      let awaitsDHT = command.listen.contains { $0.address == .dht }
+      node = try saved.saving {
+        try saved.explainingErrors {
+          try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
+        }
       }
-      try saved.save()
     }
-    guard let node else { return }
+    close(lock)
+
     var hasWaited = false
     while node.isReady, !command.founding.cluster.isGiven, NodeRole(in: command.location)?.isJoining == true {
       try node.requireRunning()
@@ -83,6 +96,15 @@ struct StartCommand: ParsableCommand {
       default: running == nil ? "resumed" : "running"
       }
     try report(outcome, after, node, in: directory)
+  }
+
+  /// The node would make files that the store's owner cannot use, and run that user's commands as root.
+  private func refuseAsRoot(in directory: String) throws(ToolError) {
+    var status = stat()
+    guard geteuid() == 0, stat(directory, &status) == 0, status.st_uid != 0 else { return }
+    throw ToolError(
+      .refused, "root does not start a node on the store of another user",
+      hint: "run this command as the owner of \(directory), or start its service")
   }
 
   /// The process of the store's node. One that is just starting or ending is given time for that.
@@ -102,14 +124,18 @@ struct StartCommand: ParsableCommand {
     let live = LiveStatus.ask(directory: directory)
     let report = try? NodeReport(
       RegistryNode(location.open(isReadOnly: true)), directory: directory, live: live, options)
-    return report.map { report in report.status.waits.map { "waits for \(report.nodes.beside($0.text))" } } ?? []
+    guard let report else { return [] }
+    // The usual advice, add-writer, is not for an invited node.
+    return report.status.waits.map { wait in
+      "waits for "
+        + (wait.knownReason == .membership ? "a majority of the indexers to add it" : report.nodes.beside(wait.text))
+    }
   }
 
   private func report(_ outcome: String, _ role: NodeRole?, _ node: BackgroundNode, in directory: String) throws {
     let output = Output.standard()
-    let (web, servers) = (
-      node.addresses.first { $0.hasPrefix("http") }, node.addresses.filter { !$0.hasPrefix("http") }
-    )
+    let web = node.addresses.first { $0.hasPrefix("http:") || $0.hasPrefix("unix:") }
+    let servers = node.addresses.filter { $0 != web }
     guard !options.json else {
       return try output.line([
         "outcome": .string(outcome), "storage": .string(directory), "processID": .integer(Int64(node.process)),

@@ -3,7 +3,6 @@ import Corestore
 import Glibc
 import JSON
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 struct StopCommand: ParsableCommand {
@@ -19,7 +18,9 @@ struct StopCommand: ParsableCommand {
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     // A mistyped folder must not pass for a stopped node.
-    if !NodeLock.wasTaken(directory: directory) { _ = try location.open(isReadOnly: true) }
+    guard NodeLock.wasTaken(directory: directory) || access(directory + "/store.db", F_OK) == 0 else {
+      throw ToolError.system("cannot open a store at \(directory)", errno, hint: "name the node's folder with --store")
+    }
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))
     var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
     var stopped: [Int32] = []

@@ -12,6 +12,9 @@ package enum ProcessArguments {
   /// The arguments after the tool's name, without ``MessageOptions``.
   package static var rest: [String] { (try? MessageOptions.current.get().rest) ?? Array(all.dropFirst()) }
 
+  /// The command line of another process; empty if it cannot be read.
+  package static func of(_ process: Int32) -> [String] { words(in: content(of: "/proc/\(process)/cmdline")) }
+
   /// Warns about arguments that are not UTF-8: decoding changes them, so a file name would lead to another file.
   static func warn() {
     guard all.contains(where: { $0.unicodeScalars.contains("\u{fffd}") }) else { return }
