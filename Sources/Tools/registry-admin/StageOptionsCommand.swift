@@ -39,7 +39,7 @@ struct StageOptionsCommand: ParsableCommand {
     let command = try RunCommand.parse(words)
     let directory = try command.location.resolve().path
     guard NodeLock.holder(directory: directory) == nil else { return }
-    command.warnOfLosses()
+    if !words.contains("-q"), !words.contains("--quiet") { command.warnOfLosses() }
     LastRun(directory: directory).record(try OptionList(words: command.serverOptions))
   }
 

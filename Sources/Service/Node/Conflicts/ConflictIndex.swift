@@ -52,7 +52,7 @@ package struct ConflictIndex: Equatable, Sendable {
     for _ in 0..<limit {
       guard let finding = try finder.next() else { return false }
       if let lengths = finding.gap {
-        if finding.isMerge, finding.missingPlace < order.start { uncheckedCount += 1 }
+        if finding.isMerge, try order.isCompacted(finding.missingPlace) { uncheckedCount += 1 }
         if let last = gaps.last?.lengths, last.overlaps(lengths) || gaps.count == Self.gapCount {
           gaps[gaps.count - 1].lengths = last.lowerBound...max(last.upperBound, lengths.upperBound)
         } else {

@@ -56,7 +56,7 @@ struct ConflictsCommand: ParsableCommand {
     try output.flush()
     if repairs.skippedCount > 0 {
       Messages.warning(
-        "left out \(counted(repairs.skippedCount, "call")) of programs, models or the schema, which `write` cannot repeat"
+        "left out \(counted(repairs.skippedCount, "call")) of programs, models or the schema, which no request can repeat"
       )
       Messages.hint("without --requests, the list shows their requests")
     }

@@ -35,7 +35,7 @@ struct StopCommand: ParsableCommand {
           throw ToolError(
             .temporary, "process \(process) has not ended within \(time)",
             hint:
-              "it may still answer open calls; `kill -9 \(process)` ends it at once, and loses no acknowledged write")
+              "it may still answer open calls; SIGKILL ends it at once, and loses no acknowledged write")
         }
       }
       stopped.append(process)

@@ -33,7 +33,7 @@ package final class StoredSignedOrder: SignedOrder {
   private var system = Hyperbee(MemoryLog())
   private var logs: [Fixed32: Hypercore] = [:]
   /// The first place that a compaction has kept.
-  private(set) var start: UInt64 = 0
+  private var start: UInt64 = 0
   private var lastMessage: (entry: Checkout, message: OplogMessage)?
 
   package var end: UInt64 { extent.system.length }
@@ -63,6 +63,13 @@ package final class StoredSignedOrder: SignedOrder {
 
   /// The length of the view up to which a compaction has given up states.
   package var compactedLength: UInt64 { (try? log(extent.view.key).cut().state) ?? 0 }
+
+  /// Whether the blocks of the step at a place are missing because of a compaction. It keeps some states without their entries.
+  func isCompacted(_ place: UInt64) throws -> Bool {
+    guard start > 0 else { return false }
+    return try ifStored { try state(atMost: place).viewLength <= compactedLength }
+      ?? (place < firstState(after: 0)?.place ?? 0)
+  }
 
   /// Tells the order up to a place from any other; nil if the store lacks the hashes.
   func hash(at place: UInt64) -> Fixed32? { try? log(extent.system.key).treeHash(at: place) }
