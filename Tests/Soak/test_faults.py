@@ -61,8 +61,8 @@ class Faults(unittest.TestCase):
         shutil.rmtree(folder)
 
     def test_tools_that_lie(self) -> None:
-        self.expect({"privacy", "nothing-lost", "linearizable", "minority", "reads", "nothing-broken", "downloads", "versions"},
-                    "registry", FAULTY, ["kill", "kill"])
+        self.expect({"privacy", "nothing-lost", "conflicts", "linearizable", "minority", "reads", "nothing-broken", "downloads",
+                     "versions"}, "registry", FAULTY, ["kill", "kill"])
 
     def test_a_standstill_that_nobody_reports(self) -> None:
         with patch.object(run, "EVENTS", [*EVENTS, Event("standstill", 1, silent_standstill)]):
