@@ -20,7 +20,7 @@ struct InfoCommand: ParsableCommand {
     let store = try location.open(isReadOnly: true)
     let output = Output.standard()
     try store.read {
-      let found = try log.find(in: store)
+      let found = try log.orMember(at: location) { try $0.find(in: store) }
       // Ask for the key pair directly: `isWritable` is always false in a read-only session.
       let head = try found.head()
       let name = try LogNames(store)[found.key]

@@ -53,7 +53,7 @@ struct ProofCommand: ParsableCommand {
     }
     let store = try location.open(isReadOnly: true)
     try store.read {
-      let log = try reference.find(in: store)
+      let log = try reference.orMember(at: location) { try $0.find(in: store) }
       guard log.manifest?.signers.count == 1 else {
         throw ToolError(.refused, "a standalone proof needs a log with one known signer")
       }

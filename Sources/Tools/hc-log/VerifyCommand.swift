@@ -19,7 +19,8 @@ struct VerifyCommand: ParsableCommand {
     let store = try location.open(isReadOnly: true)
     let output = Output.standard()
     let names = try LogNames(store)
-    let logs = try log.isEmpty ? store.cores() : log.map { try $0.findRecord(in: store) }
+    let logs =
+      try log.isEmpty ? store.cores() : log.map { try $0.orMember(at: location) { try $0.findRecord(in: store) } }
     var bad: [String] = []
     var forked = 0
     var progress = Progress("verified", total: try logs.reduce(0) { try $0 + store.length(of: $1) })

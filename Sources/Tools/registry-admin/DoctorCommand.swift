@@ -19,7 +19,9 @@ struct DoctorCommand: ParsableCommand {
       if options.json { return try output.line(finding.object) }
       let label = finding.result.rawValue.padded(to: 4)
       try output.line("\(label)  \(finding.check.padded(to: 8))  \(SafeText.line(finding.text))", hangingBy: 16)
-      if let hint = finding.hint { try output.line("                hint: \(SafeText.line(hint))", hangingBy: 16) }
+      if let hint = finding.hint.map(QuotedCommands.own.completed) {
+        try output.line("                hint: \(SafeText.line(hint))", hangingBy: 16)
+      }
     }
     try checkup.run(location)
     try output.flush()

@@ -80,7 +80,7 @@ struct InviteCommand: AuditedCommand {
       Messages.warning("the node listens only on this machine; for others, \(hints[0]), and invite again")
     }
     Messages.hint(
-      "on the new node: `registry-admin run --join INVITATION`; it works once, until "
+      "on the new node: `registry-admin start --join INVITATION`; it works once, until "
         + "\(timeText(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
   }
 

@@ -230,6 +230,9 @@ struct RPCServe: ToolCommand {
     return isLeft == true
   }
 
+  static let grantHint =
+    "`registry-admin grant NAME` prints a token for all nodes; without a database, `registry-admin init` comes first"
+
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {
     let place =
@@ -238,7 +241,7 @@ struct RPCServe: ToolCommand {
     if !node.namesWriters, let place, !leavesAccessToGrants {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",
-        hints: [
+        hints: (keyFile == nil ? [Self.grantHint] : []) + [
           "--allow-write KEY and --admin KEY let one caller write; `rpc-call --make-identity FILE` makes such a key",
           "--rights FILE names many, and can change while the node runs", "--open-write lets every caller write",
         ])

@@ -231,6 +231,7 @@ package final class NodeServer: @unchecked Sendable {
       loop.execute { [self, side, standard = standardAddress] in
         maintenance = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
         host.monitor?.start()
+        if let url = side?.address, url.hasPrefix("http") { host.driver.http = url }
         guard looksForLocalPeer else { return }
         localDiscovery = LocalPeerDiscovery(
           at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.foundNoPeers)

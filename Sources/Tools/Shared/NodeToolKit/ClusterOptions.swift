@@ -46,7 +46,7 @@ package struct ClusterOptions: ParsableArguments {
 
   private func addresses() throws(ToolError) -> [TransportAddress] {
     var found: [TransportAddress] = []
-    for word in lists.flatMap({ $0.lowercased().split { $0 == "," || $0.isWhitespace } }).map(String.init) {
+    for word in lists.flatMap({ $0.lowercased().split { $0 == "," || $0.isWhitespace } }).map({ String($0).withHost }) {
       guard let address = TransportAddress(word) ?? TransportAddress("\(word):\(TransportAddress.standardPort)"),
         case .tcp(let host, 1...) = address, !OwnAddresses.isAny(host), Contact.carries("\(address)")
       else { throw ToolError(.usage, "--cluster takes the HOST or HOST:PORT of each node; not \(word)") }

@@ -20,6 +20,11 @@ package struct LastRun {
 
   package func record(_ options: OptionList) { write(Self.watched(options)) }
 
+  /// The values of an option that are Unix sockets. A node tells these to no caller.
+  package func sockets(of name: String) -> [String] {
+    ((try? OptionList(file: path))?[name].options ?? []).compactMap(\.value).filter { $0.hasPrefix("unix:") }
+  }
+
   package func recordRestore() {
     var list = OptionList()
     list.append(Self.restored, nil)

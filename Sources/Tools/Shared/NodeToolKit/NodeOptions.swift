@@ -7,6 +7,7 @@ public import RegistryNode
 import StoreToolKit
 package import ToolKit
 import Transport
+import TransportToolKit
 
 /// The options of a node that `rpc-serve` and the stage for peers both have.
 package struct NodeOptions: ParsableArguments {
@@ -97,7 +98,7 @@ package struct NodeOptions: ParsableArguments {
       RegistryRights(
         unnamedWriters: openWrite ? .all : namesWriters ? .none : .onThisMachine, writers: Set(writers.map(\.key)),
         administrators: Set(administrators.map(\.key))), sources: files)
-    (configuration.advertised, configuration.jobs) = (advertised, JobCommands(jobs))
+    (configuration.advertised, configuration.jobs) = (advertised.map(\.withHost), JobCommands(jobs))
     configuration.cluster = try cluster.read()
     configuration.driver.sharesDrives = sharesDrives
     configuration.driver.copies.limit = keptSize.map { UInt64($0.bytes) }
@@ -125,7 +126,7 @@ package struct NodeOptions: ParsableArguments {
     guard advertised.count <= Contact.maximumAddressCount else {
       throw ValidationError("--advertise takes at most \(Contact.maximumAddressCount) addresses")
     }
-    for text in advertised {
+    for text in advertised.map(\.withHost) {
       guard case .tcp(let host, 1...)? = TransportAddress(text), !OwnAddresses.isAny(host), Contact.carries(text) else {
         throw ValidationError(
           "--advertise takes a HOST:PORT at which others reach this node, or only none; not \(text)")

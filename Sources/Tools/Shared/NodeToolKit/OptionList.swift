@@ -2,6 +2,7 @@ import Corestore
 import Glibc
 import JSON
 package import ToolKit
+import TransportToolKit
 
 /// Options of `registry-admin run` as plain words, so that they can be saved and compared without knowing each of them.
 ///
@@ -86,10 +87,9 @@ package struct OptionList: Equatable {
       let isKept = value == "-" || name == "--backup" && (try? BackupFolder.parse(value)) == nil
       return isKept ? value : absolute(path: value)
     }
-    if ["--listen", "--http", "--peer"].contains(name) {
-      if UInt16(value) != nil { return "127.0.0.1:" + value }
+    if ["--listen", "--http", "--peer", "--advertise"].contains(name) {
       let start = value.hasPrefix("unix:") ? value.startIndex : value.firstIndex(of: "@").map(value.index(after:))
-      guard let start, value[start...].hasPrefix("unix:") else { return value }
+      guard let start, value[start...].hasPrefix("unix:") else { return value.withHost }
       return value[..<start] + "unix:" + absolute(path: String(value[start...].dropFirst(5)))
     }
     guard ["--exec", "--exec-lines"].contains(name), let end = value.firstIndex(of: "=") else { return value }

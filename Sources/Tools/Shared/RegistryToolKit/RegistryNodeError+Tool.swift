@@ -38,7 +38,7 @@ extension RefusedClone: ToolErrorConvertible {
       .refused, description,
       hints: [
         "`hdb-view diff --store \(store) signed` shows its unsigned writes, which you can repeat at another node",
-        "to keep both machines, give this one an empty store and an invitation from `registry-admin invite`",
+        "to keep both machines, give this one an empty store, and let it join by --cluster or else by an invitation",
         "to keep only this one: `registry-admin adopt --force --store \(store)`",
       ])
   }

@@ -13,10 +13,14 @@ public struct ListenAddress: ExpressibleByArgument, Hashable, Sendable {
 
   /// Parses an address; nil when the text is malformed.
   public init?(argument: String) {
-    let text = UInt16(argument) == nil ? argument : "127.0.0.1:" + argument
-    guard let address = text == "dht" ? .dht : TransportAddress(text) else { return nil }
+    guard let address = argument == "dht" ? .dht : TransportAddress(argument.withHost) else { return nil }
     self.address = address
   }
+}
+
+extension String {
+  /// This address as `HOST:PORT`: on the command line, a port alone means this machine.
+  package var withHost: String { UInt16(self) == nil ? self : "127.0.0.1:" + self }
 }
 
 extension TransportAddress {

@@ -4,7 +4,7 @@ import HypercoreCrypto
 public import ToolKit
 public import Transport
 
-/// A server on the command line: `KEY@HOST:PORT`, `KEY@[IPV6]:PORT` or `KEY@unix:PATH`, or `KEY` for one that is found in
+/// A server on the command line: `KEY@[HOST:]PORT`, `KEY@[IPV6]:PORT` or `KEY@unix:PATH`, or `KEY` for one that is found in
 /// a DHT.
 public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   public let peer: PeerAddress
@@ -18,7 +18,8 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
 
   /// Parses a server; nil when the text is malformed or names port 0.
   public init?(argument: String) {
-    if let peer = PeerAddress(argument) {
+    let keyPart = argument.prefix { $0 != "@" }
+    if let peer = PeerAddress(keyPart + "@" + String(argument.dropFirst(keyPart.count + 1)).withHost) {
       self.peer = peer
     } else if let key = try? KeyIdentifier.decode(argument) {
       peer = PeerAddress(publicKey: key, address: .dht)
@@ -39,7 +40,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   /// who answers.
   @Sendable package static func parseAddress(_ text: String) throws -> ServerArgument {
     guard ServerArgument(argument: text) == nil, !text.contains("@") || text.hasPrefix("unix:"), !text.contains("://"),
-      let peer = PeerAddress("\(Fixed32())@\(text)")
+      let peer = PeerAddress("\(Fixed32())@\(text.withHost)")
     else { return try parse(text) }
     return ServerArgument(peer)
   }
@@ -57,7 +58,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
     }
     let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2, !parts[0].isEmpty else {
-      let address = parts.last.flatMap { TransportAddress($0) == nil ? nil : $0 } ?? "HOST:PORT"
+      let address = parts.last.flatMap { TransportAddress($0.withHost) == nil ? nil : $0 } ?? "HOST:PORT"
       return "the server's key is missing: write KEY@\(address); \(source)"
     }
     guard (try? KeyIdentifier.decode(parts[0])) != nil else {
@@ -70,11 +71,11 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   public static func list(in settings: Settings) throws(ToolError) -> [ServerArgument] {
     guard let text = settings.value(.server) else { return [] }
     var servers: [ServerArgument] = []
-    for word in text.split(whereSeparator: { $0.isWhitespace || $0 == "," }) {
-      guard let server = ServerArgument(argument: String(word)) else {
+    for word in ServerLists.servers(in: text) {
+      guard let server = ServerArgument(argument: word) else {
         throw ToolError(
           .usage, "\(settings.place(of: .server)): not a server: \(word)",
-          hint: flaw(of: String(word)))
+          hint: flaw(of: word))
       }
       servers.append(server)
     }

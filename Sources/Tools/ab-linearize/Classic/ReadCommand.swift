@@ -9,7 +9,7 @@ struct ReadCommand: ParsableCommand {
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
 
-  @Flag(name: .customLong("live"), help: "Also write later values, and logs that join.")
+  @Flag(name: [.customLong("live"), .customLong("follow")], help: "Also write later values, and logs that join.")
   var live = false
 
   @Flag(name: .customLong("tail"), help: "Begin at the end of each input.")

@@ -32,7 +32,7 @@ struct ViewCommand: ParsableCommand {
   @Flag(name: .customLong("changes"), help: "Write only what the update changed.")
   var changes = false
 
-  @Flag(name: .customLong("live"), help: "Continue with values that are appended later.")
+  @Flag(name: [.customLong("live"), .customLong("follow")], help: "Continue with values that are appended later.")
   var live = false
 
   func validate() throws {

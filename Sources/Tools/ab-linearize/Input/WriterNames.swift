@@ -72,9 +72,7 @@ struct WriterNames {
     let logs = keys.filter { key in
       log(key).map { $0.isExactly(text) || DisplayText.escape($0).isExactly(text) } == true
     }
-    let parts = text.split(separator: "~", maxSplits: 1)
-    guard logs.isEmpty, let name = parts.first.map(String.init) else { return logs }
-    return keys.filter { nodes[$0] == name && (parts.count == 1 || KeyIdentifier.encode($0).hasPrefix(parts[1])) }
+    return logs.isEmpty ? StoredNodeNames.keys(called: text, among: nodes).filter(keys.contains) : logs
   }
 
   private static func list(_ names: [String]) -> String {

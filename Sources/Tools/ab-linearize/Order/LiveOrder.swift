@@ -125,14 +125,14 @@ extension LiveOrder {
   private static let patienceMilliseconds: Int32 = 2_000
 
   /// Writes the updates until the input ends, or a signal asks to end.
-  func run(_ form: OrderOutput.Form) throws {
-    var output = OrderOutput(form, logs)
+  func run(_ form: OrderOutput.Form, tail: UInt64?) throws {
+    var output = OrderOutput(form, logs, tail: tail)
     var told: String?
     repeat {
       let before = start
       // The order of a part of the logs would set a reader back that has seen all of them in an earlier run.
       if hasBegun || logs.piped?.awaited == nil, let update = try logs.read(update) {
-        if start !== before { try form.begin(at: start) }
+        if start !== before { try output.begin(at: start, before: update) }
         try output.write(update: update)
         if Signals.terminationDescriptor < 0 { _ = try Signals.catchEndOfStream() }
       }

@@ -20,10 +20,18 @@ struct OrderCommand: ParsableCommand {
   @Flag(name: .customLong("text"), help: "Print readable text instead of JSON records.")
   var text = false
 
+  @Flag(name: .customLong("json"), help: "Print JSON records, which is the default.")
+  var json = false
+
+  @Option(name: .customLong("tail"), help: ArgumentHelp("Begin with the last n log entries.", valueName: "n"))
+  var tail: UInt64?
+
   @Flag(name: .customLong("decode"), help: "Add to each record its operation, and the name of the node that wrote it.")
   var decode = false
 
-  @Flag(name: .customLong("live"), help: "Go on as the logs grow, and write how the order changes.")
+  @Flag(
+    name: [.customLong("live"), .customLong("follow")], help: "Go on as the logs grow, and write how the order changes."
+  )
   var live = false
 
   @Flag(name: .customLong("hex"), help: "With --text: write keys in hex instead of z-base-32.")
@@ -34,6 +42,7 @@ struct OrderCommand: ParsableCommand {
 
   func validate() throws {
     if text, stream.frames { throw ValidationError("only one of --text and --frames can be given") }
+    if json, text || stream.frames { throw ValidationError("--json excludes --text and --frames") }
     if live, !indexer.isEmpty { throw ValidationError("--live finds the indexers itself, and takes no --indexer") }
     if live, !sources.archive.isEmpty {
       throw ValidationError("an archive does not grow: --live is for a store or a pipe")
@@ -43,7 +52,7 @@ struct OrderCommand: ParsableCommand {
   func run() throws {
     Heap.growsInLargeSteps()
     if live {
-      return try LiveOrder(OpenLogs(sources, log, isLive: true)).run(form())
+      return try LiveOrder(OpenLogs(sources, log, isLive: true)).run(form(), tail: tail)
     }
     let opened = log.isEmpty && indexer.isEmpty ? try sources.openBase() : nil
     if let opened, opened.isKept {
@@ -71,26 +80,13 @@ struct OrderCommand: ParsableCommand {
     isUnknown: Bool = false
   ) throws {
     Heap.keepToTheEnd(order)
-    let form = try form()
-    try form.begin(at: start)
-    var output = OrderOutput(form, logs, operations, isUnknown: isUnknown)
+    var output = OrderOutput(try form(), logs, operations, tail: tail, isUnknown: isUnknown)
+    try output.begin(at: start, before: order)
     try output.write(order)
     try output.end()
   }
 
   private func form() throws -> OrderOutput.Form {
     text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode)
-  }
-}
-
-extension OrderOutput.Form {
-  /// Records carry the state after which their places count. People are only told of it.
-  func begin(at start: SignedStart?) throws {
-    guard let start else { return }
-    if case .records(let stream, _) = self {
-      try stream.write(start)
-    } else {
-      warnOfLateStart(at: start.ordered.system.length)
-    }
   }
 }

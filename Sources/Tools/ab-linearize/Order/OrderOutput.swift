@@ -5,6 +5,7 @@ import GraphDrawing
 import HypercoreCrypto
 import JSON
 import RecordStream
+import StoreToolKit
 import ToolKit
 
 /// Writes an order as records of `hc-stream(5)` or as lines for people.
@@ -21,13 +22,32 @@ struct OrderOutput {
   /// Whether the indexers are unknown, so that no position may be called final.
   private let isUnknown: Bool
   private var hasHeader = false
+  /// How many entries at the end of the first order are written; nil for all, and after that order.
+  private var tail: UInt64?
   private var replayed: ReplayedEffects?
 
-  init(_ form: Form, _ logs: OpenLogs, _ operations: OperationNames = OperationNames(), isUnknown: Bool = false) {
-    (self.form, self.logs, self.operations, self.isUnknown) = (form, logs, operations, isUnknown)
+  init(
+    _ form: Form, _ logs: OpenLogs, _ operations: OperationNames = OperationNames(), tail: UInt64?,
+    isUnknown: Bool = false
+  ) {
+    (self.form, self.logs, self.operations, self.tail, self.isUnknown) = (form, logs, operations, tail, isUnknown)
   }
 
+  /// Records carry the state after which their places count. People are only told of it. Neither need it for a tail that
+  /// begins later.
+  func begin(at start: SignedStart?, before order: any OrderedRecords) throws {
+    guard let start, firstIndex(in: order) == 0 else { return }
+    if case .records(let stream, _) = form {
+      try stream.write(start)
+    } else {
+      warnOfLateStart(at: start.ordered.system.length)
+    }
+  }
+
+  private func firstIndex(in order: any OrderedRecords) -> UInt64 { order.count - min(order.count, tail ?? .max) }
+
   mutating func write(_ order: any OrderedRecords) throws {
+    defer { tail = nil }
     switch form {
     case .records(let stream, let decodes): try write(order, to: stream, decodes: decodes)
     case .text(let hex): try writeText(order, hex: hex)
@@ -111,7 +131,8 @@ struct OrderOutput {
   private mutating func forEach(
     in order: any OrderedRecords, decodes: Bool, _ body: (OrderPlace, ShownOperation?, WriteOutcome?) throws -> Void
   ) throws {
-    guard decodes else { return try order.forEach { try body($0, nil, nil) } }
+    let first = firstIndex(in: order)
+    guard decodes else { return try order.forEach { if $0.index >= first { try body($0, nil, nil) } } }
     let stored = order as? StoredOrder
     if stored == nil, replayed == nil {
       (replayed, operations) = (try ReplayedEffects(logs, isKnown: !isUnknown), OperationNames(after: logs.start?.view))
@@ -126,9 +147,9 @@ struct OrderOutput {
       if let effects, let definition = operations.definition {
         outcomes = try logs.read { effects.outcomes(of: batch, effects.next(batch), definition) }
       }
-      for place in batch { try body(place, operations(place.value), outcomes[place.node]) }
+      for place in batch where place.index >= first { try body(place, operations(place.value), outcomes[place.node]) }
       batch = []
     }
-    for place in batch { try body(place, operations(place.value), nil) }
+    for place in batch where place.index >= first { try body(place, operations(place.value), nil) }
   }
 }

@@ -39,7 +39,8 @@ struct ExportCommand: ParsableCommand {
     let store = try location.open(isReadOnly: true)
     let names = try LogNames(store)
     var keys: Set<Fixed32> = []
-    let logs = try (log.isEmpty ? store.cores() : log.map { try $0.findRecord(in: store) })
+    let logs = try
+      (log.isEmpty ? store.cores() : log.map { try $0.orMember(at: location) { try $0.findRecord(in: store) } })
       .filter { keys.insert($0.key).inserted }
     guard output != "-" else {
       let output = Output.standard()

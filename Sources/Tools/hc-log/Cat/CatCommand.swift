@@ -28,7 +28,9 @@ struct CatCommand: ParsableCommand {
   @Flag(name: .customLong("binary"), help: "Write binary data even to a terminal.")
   var binary = false
 
-  @Flag(name: [.customShort("f"), .customLong("follow")], help: "Also write blocks that are appended later.")
+  @Flag(
+    name: [.customShort("f"), .customLong("follow"), .customLong("live")],
+    help: "Also write blocks that are appended later.")
   var follow = false
 
   @Flag(
@@ -85,7 +87,8 @@ struct CatCommand: ParsableCommand {
     var sources = try store.read {
       _ = try node?.beginsAnew(after: nil)
       return try writers
-        ? newSources(selected) : self.sources(log.map { (try $0.find(in: store), $0.text) }, selected, store)
+        ? newSources(selected)
+        : self.sources(log.map { (try $0.orMember(at: location) { try $0.find(in: store) }, $0.text) }, selected, store)
     }
     if writers {
       let words = ["hc-log replicate --store", SafeText.word(try location.resolve().path), "--connect KEY@HOST:PORT"]
@@ -127,7 +130,7 @@ struct CatCommand: ParsableCommand {
   }
 
   private func logOfBase(in store: Corestore) throws -> Hypercore {
-    if let named = log.first { return try named.find(in: store) }
+    if let named = log.first { return try named.orMember(at: location) { try $0.find(in: store) } }
     guard let key = try RegistryNode.baseKey(in: store) else {
       throw ToolError(
         .negative, "the store holds no registry", hint: "name a log of another base, or give the base key")

@@ -23,7 +23,7 @@ struct ReplicateCommand: ParsableCommand {
   var listen: [ListenAddress] = []
 
   @Option(
-    name: [.customLong("connect"), .customLong("peer")],
+    name: [.customLong("connect"), .customLong("peer"), .customLong("server")],
     help: ArgumentHelp(
       "Connect to this peer: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable.", valueName: "peer"),
     transform: ServerArgument.parse)
@@ -39,7 +39,9 @@ struct ReplicateCommand: ParsableCommand {
   @Flag(name: .customLong("initiator"), help: "With --stdio: start the handshake; exactly one side must.")
   var initiator = false
 
-  @Flag(name: .customLong("live"), help: "Stay connected and exchange new blocks until interrupted.")
+  @Flag(
+    name: [.customLong("live"), .customLong("follow")],
+    help: "Stay connected and exchange new blocks until interrupted.")
   var live = false
 
   @Option(
@@ -139,7 +141,9 @@ struct ReplicateCommand: ParsableCommand {
     guard log.isEmpty else {
       var seen: Set<Fixed32> = []
       return try log.compactMap { reference in
-        let found = try reference.key.map { try store.get(key: $0) } ?? reference.find(in: store)
+        let found =
+          try reference.key.map { try store.get(key: $0) }
+          ?? reference.orMember(at: location) { try $0.find(in: store) }
         guard seen.insert(found.key).inserted else { return nil }
         return ReplicationGoal(found, text: reference.text, isExplicit: true, policy: download.policy)
       }

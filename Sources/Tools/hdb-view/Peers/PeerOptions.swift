@@ -7,7 +7,7 @@ import ViewToolKit
 /// Where other nodes are: `--peer`, `--dht`.
 struct NodeOptions: ParsableArguments {
   @Option(
-    name: .customLong("peer"),
+    name: [.customLong("peer"), .customLong("server")],
     help: ArgumentHelp("Read from this node; repeatable. With --base, its address will do.", valueName: "key@address"),
     transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []

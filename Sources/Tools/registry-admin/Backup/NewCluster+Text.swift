@@ -19,8 +19,8 @@ extension NewCluster {
 
   func advise(_ keys: Keys, _ options: OutputOptions) {
     Messages.hint(
-      "the store is restored: start its node with `registry-admin run`, "
-        + "and give each further one an invitation from `registry-admin invite`"
+      "the store is restored: start its node with `registry-admin start --listen ADDRESS`; further ones begin "
+        + "with empty stores, and join by --cluster or else by an invitation"
     )
     Messages.hint(
       keepsKey

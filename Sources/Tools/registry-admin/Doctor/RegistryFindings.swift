@@ -61,6 +61,7 @@ struct RegistryFindings {
     let reasons = Set(report.problems.map(\.reason)).sorted().joined(separator: ", ")
     return .warn(
       "verdict", "an operator must act: \(reasons)",
-      hint: report.isRunning ? nil : "no node is running on this store: `registry-admin run` starts it")
+      hint: report.isRunning
+        ? nil : "no node is running on this store: \(SavedOptions.startCommand(for: report.storage)) starts it")
   }
 }

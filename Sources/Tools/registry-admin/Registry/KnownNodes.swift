@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import HypercoreCrypto
 import RegistryNode
 import ToolKit
 
@@ -9,6 +10,9 @@ struct KnownNodes {
   let isMeasured: Bool
   private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
+  private let writers: [Fixed32]
+  /// Includes the node's own name before it has written a card.
+  private let storedNames: [Fixed32: String]
   private let localKey: Fixed32?
   private let live: LiveStatus?
 
@@ -16,7 +20,8 @@ struct KnownNodes {
   init(_ node: RegistryNode, _ live: LiveStatus?) throws {
     (localKey, self.live) = (node.localKey, live)
     isMeasured = live?.nodes != nil
-    for writer in try node.base.writers() {
+    (writers, storedNames) = (try node.base.writers(), try StoredNodeNames.all(of: node))
+    for writer in writers {
       guard let card = try node.card(of: writer) else { continue }
       names.add(card)
       nodes[writer] = LiveStatus.Node(key: writer, card: card)
@@ -93,12 +98,14 @@ struct KnownNodes {
   /// - Parameter suits: selects among several nodes with the same name.
   /// - Throws: a usage error when no node has this name, or when several nodes could be meant.
   func find(_ argument: NodeArgument, _ options: OutputOptions, suits: (Fixed32) -> Bool) throws(ToolError) -> Fixed32 {
-    let name: NodeName
+    let name: String
     switch argument {
     case .key(let key): return key
     case .name(let given): name = given
     }
-    let all = nodes.filter { $0.value.name == name.description }.keys.sorted(by: <)
+    var all = StoredNodeNames.keys(called: name, among: storedNames.merging(nodes.compactMapValues(\.name)) { $1 })
+    // Drawings call a node without a name by at least four characters of its key.
+    if all.isEmpty, name.count >= 4 { all = writers.filter { KeyIdentifier.encode($0).hasPrefix(name) } }
     let suitable = all.filter(suits)
     let found = suitable.isEmpty ? all : suitable
     if found.count == 1 { return found[0] }

@@ -7,10 +7,16 @@ import ToolKit
 extension NodeReport {
   func write(to output: Output, _ options: OutputOptions) throws {
     var table = Table()
+    let advise = { QuotedCommands.own.completed(nodes.beside($0)) }
     let hasFiles = (status.live?.copies?.keptCount ?? 0) > 0
     table.add("storage", "\(storage), \(sizeText(storeSize))" + (hasFiles ? ", not counting large files" : ""))
     table.add("node", nodeText)
     table.add("name", keys.local.flatMap(nodes.name) ?? "none: it gets one when the node runs")
+    for address in listening { table.add("address", SafeText.line(address)) }
+    if let advertised = status.live?.addresses, !advertised.allSatisfy(listening.contains) {
+      table.add("advertised as", SafeText.line(advertised.joined(separator: ", ")))
+    }
+    if let http { table.add("http", SafeText.line(http)) }
     table.add("local key", keys.local.map { options.text($0) } ?? "none")
     table.add("autobase key", options.text(keys.base))
     table.add("database view key", options.text(keys.view))
@@ -29,7 +35,7 @@ extension NodeReport {
     if let copies = status.live?.copies, copies.versionCount > 0 {
       table.add("versions", "\(copies.versionCount), \(copies.keptCount) of them kept here")
     }
-    for gap in schema.gaps { table.add("incomplete", "\(gap); \(KnownSchema.completion)") }
+    for gap in schema.gaps { table.add("incomplete", advise("\(gap); \(KnownSchema.completion)")) }
     table.add("view", "\(counted(view.length, "block")), \(view.indexedLength) indexed, \(view.signedLength) signed")
     if let system {
       table.add(
@@ -45,7 +51,7 @@ extension NodeReport {
     }
     if let backup = status.live?.backup { table.add("backup", backup.text) }
     if status.conflicts != ConflictCounts() {
-      table.add("conflicts", status.conflicts.text + "; `ab-linearize conflicts` lists them")
+      table.add("conflicts", advise(status.conflicts.text + "; `ab-linearize conflicts` lists them"))
     }
     if let backup = status.clusterBackup { table.add("last snapshot", backup.text) }
     if let job = status.live?.compaction {
@@ -72,11 +78,11 @@ extension NodeReport {
           "`registry-admin rotate \(options.text($0.key)) \(key)` puts it in place of the silent member of that name"
         }
         ?? "`registry-admin add-writer \(key)` adds it"
-      table.add("waits to join", nodes.beside("\(key): \(advice)"))
+      table.add("waits to join", advise("\(key): \(advice)"))
     }
-    for problem in status.memberProblems { table.add("problem", nodes.beside(problem.text)) }
+    for problem in status.memberProblems { table.add("problem", advise(problem.text)) }
     if status.waits.isEmpty { table.add("waits for", status.waitsText) }
-    for wait in status.waits { table.add("waits for", nodes.beside(wait.text)) }
+    for wait in status.waits { table.add("waits for", advise(wait.text)) }
     try table.write(to: output)
     guard !members.isEmpty else { return }
     try output.line()

@@ -4,6 +4,7 @@ import Corestore
 import Glibc
 import Hypercore
 import JSON
+import NodeToolKit
 import Registry
 import RegistryNode
 import ToolKit
@@ -62,6 +63,14 @@ struct NodeReport {
     return stat(path, &info) == 0 ? UInt64(max(0, info.st_size)) : 0
   }
 
+  /// Where the running node accepts peers and callers.
+  var listening: [String] { (status.live?.listening ?? []) + sockets(of: "--listen") }
+  var http: String? { status.live?.http ?? sockets(of: "--http").first }
+
+  private func sockets(of option: String) -> [String] {
+    isRunning && !isStaged ? LastRun(directory: storage).sockets(of: option) : []
+  }
+
   var system: AutobaseStatus.View? { base.views.last }
 
   /// The node's verdict, and the one problem that it cannot report itself.
@@ -108,6 +117,8 @@ struct NodeReport {
           live.peers.map { ["peer": .string($0.name), "connected": .bool($0.isConnected), "state": .string($0.state)] })
       } ?? .null
     object["private"] = .bool(status.isPrivate)
+    object["listening"] = status.live == nil ? .null : .array(listening.map { .string($0) })
+    object["http"] = http.map { .string($0) } ?? .null
     object["addresses"] = status.live.map { .array($0.addresses.map { .string($0) }) } ?? .null
     object["candidates"] = .array(
       status.candidates.map { ["key": .string(options.text($0.key)), "name": text(nodes.name, $0.key)] })

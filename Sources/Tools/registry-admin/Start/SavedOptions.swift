@@ -113,6 +113,12 @@ struct SavedOptions {
     try options.write(to: directory + Self.file, comment: "The options of `registry-admin start`, one on each line.")
   }
 
+  /// The command that starts the node of a store, for a hint.
+  static func startCommand(for directory: String) -> String {
+    access(directory + file, F_OK) == 0
+      ? "`registry-admin start`" : "its service or `registry-admin start --listen ADDRESS`"
+  }
+
   /// Keeps an adopted copy from starting with the addresses, backup folder and audit log of its original.
   static func setAside(in directory: String) throws(ToolError) {
     guard rename(directory + file, directory + fileOfOriginal) != 0, errno != ENOENT else { return }

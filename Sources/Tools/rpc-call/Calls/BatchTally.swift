@@ -2,6 +2,8 @@ import ToolKit
 
 /// Counts the results of a batch, so that the user can continue after a failure.
 struct BatchTally {
+  private(set) var count = 0
+  private(set) var lastLine: UInt64 = 0
   private var failedCount = 0
   /// The line of the first failed call, and the reason.
   private var first: (line: UInt64, message: String)?
@@ -14,7 +16,7 @@ struct BatchTally {
 
   /// Notes a result. A missing entry is an answer, not a failure.
   mutating func add(_ outcome: Result<some Any, CallFailure>, line: UInt64) {
-    start = start ?? line
+    (start, count, lastLine) = (start ?? line, count + 1, line)
     guard case .failure(let failure) = outcome, failure.status != .negative else { return lastGood = line }
     failedCount += 1
     forbidsRepeat = forbidsRepeat || [PendingWrite.unknown, PendingWrite.undecided].contains(failure.code)
@@ -25,15 +27,17 @@ struct BatchTally {
     first.map { "\(counted(failedCount, "call")) failed, the first in line \($0.line): \($0.message)" }
   }
 
-  /// How to continue without repeating any call; nil when no call succeeded or none failed.
-  var next: String? {
+  /// How to continue without repeating any call; nil when no call succeeded or none is left.
+  ///
+  /// - Parameter unanswered: the line of the first request without a result.
+  func next(unanswered: UInt64? = nil) -> String? {
     if forbidsRepeat {
       return "do not send again what has the code \(PendingWrite.unknown) or \(PendingWrite.undecided): it may count"
     }
-    guard let first, lastGood > 0 else { return nil }
-    if lastGood > first.line { return "output lines with \"ok\":false name the input lines that failed" }
-    guard let start, start < first.line else { return "the output lines tell which requests are done" }
-    let rest = start == 1 ? "`tail -n +\(first.line)`" : "`sed \(start),\(first.line - 1)d`"
-    return "all lines before line \(first.line) are done: \(rest) prints the others"
+    guard let first = first?.line ?? unanswered, lastGood > 0 else { return nil }
+    if lastGood > first { return "output lines with \"ok\":false name the input lines that failed" }
+    guard let start, start < first else { return "the output lines tell which requests are done" }
+    let rest = start == 1 ? "`tail -n +\(first)`" : "`sed \(start),\(first - 1)d`"
+    return "all lines before line \(first) are done: \(rest) prints the others"
   }
 }

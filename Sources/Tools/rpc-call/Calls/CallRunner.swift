@@ -16,6 +16,17 @@ import TransportToolKit
 final class CallRunner {
   typealias Answered = (request: CallRequest, result: Result<[UInt8], RPCError>)
 
+  /// The requests whose results were not passed on yet.
+  struct Rest {
+    /// The line of the first one, if it was read.
+    var line: UInt64?
+    /// How many of them a server may have got.
+    var startedCount = 0
+    /// Whether those may be sent again.
+    var isRepeatable = true
+    var isEmpty = false
+  }
+
   static let maximumCallCount = 256
   /// When requests and replies in memory reach this many bytes, the runner starts no more calls.
   static let maximumByteCount = 8 << 20
@@ -45,6 +56,12 @@ final class CallRunner {
     self.settings = settings
     loop = try TransportLoop.main
     link = ServerLink(settings)
+  }
+
+  var rest: Rest {
+    Rest(
+      line: (window.firstRequest ?? input.first?.request)?.line, startedCount: window.count,
+      isRepeatable: window.areAllRepeatable, isEmpty: window.count == 0 && input.isEmpty && inputEnd != nil)
   }
 
   /// Makes a request all the input of the next run.
@@ -82,12 +99,14 @@ final class CallRunner {
   /// Makes the calls that are posted to the mailbox. Passes them with their results to `take`, in order, as many at a
   /// time as are ready.
   ///
-  /// - Parameter onReply: sees each reply of a server at once, before any wait for signatures.
+  /// - Parameters:
+  ///   - onReply: sees each reply of a server at once, before any wait for signatures.
+  ///   - onStart: called before calls are sent, with those in ``rest``.
   /// - Throws: the reason why the input ended early, or why no server can be called any more. By then, `take` has
   ///   received all calls that were sent; those without an answer have the failure as their result.
   func run(
     _ kind: CallKind, isQuestion: Bool = false, onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
-    take: ([Answered]) throws -> Void
+    onStart: () -> Void = {}, take: ([Answered]) throws -> Void
   ) throws {
     (self.kind, inputEnd, options) = (kind, nil, isQuestion ? RunOptions() : RunOptions(settings, kind))
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
@@ -96,6 +115,8 @@ final class CallRunner {
     while true {
       do {
         for event in events { try handle(event, onReply) }
+        admit(monotonicMilliseconds())
+        onStart()
         try advance()
       } catch {
         closeLink()
@@ -141,7 +162,6 @@ final class CallRunner {
 
   private func advance() throws(ToolError) {
     let now = monotonicMilliseconds()
-    admit(now)
     if restartDeadline != nil, !stored.needsStatus { restartDeadline = nil }
     if let endTime, now >= endTime { throw timeOut() }
     if case .connecting(let until) = link.state, now >= until {

@@ -36,11 +36,15 @@ struct CallWindow {
   private var sentEnd = 0
   /// The number after the last call that a server has accepted.
   private var acceptedEnd = 0
+  /// The number after the last call that must not be made twice.
+  private var unrepeatableEnd = 0
   private(set) var unansweredCount = 0
   /// Total size of the requests and replies in the window, in bytes.
   private(set) var byteCount = 0
 
   var count: Int { slots.count }
+  var firstRequest: CallRequest? { slots.first?.request }
+  var areAllRepeatable: Bool { unrepeatableEnd <= first }
   var hasUnanswered: Bool { unansweredCount > 0 }
   var deadline: UInt64? { hasUnanswered ? slots.first { $0.result == nil }?.deadline : nil }
 
@@ -61,6 +65,7 @@ struct CallWindow {
       return slots.append(Slot(request: request, deadline: deadline, state: .answered(.success([]))))
     }
     slots.append(Slot(request: request, deadline: deadline))
+    if !request.isRepeatable { unrepeatableEnd = first + slots.count }
     unansweredCount += 1
     byteCount += request.body.count
   }

@@ -5,7 +5,8 @@ import Synchronization
 import ToolKit
 import Transport
 
-/// Tells the server that its caller gives up when SIGINT or SIGTERM ends the process.
+/// Tells the server that its caller gives up when SIGINT or SIGTERM ends the process, and tells the user how far a load
+/// has come, also when the output is closed.
 ///
 /// The system does not do that for a stream of datagrams, and over TCP only behind all calls that the server has not read.
 final class Interruption: Sendable {
@@ -13,10 +14,13 @@ final class Interruption: Sendable {
 
   /// The newest connection.
   let client = Mutex<RPCClient?>(nil)
+  let load = Mutex<LoadProgress?>(nil)
   private let isStarted = Atomic(false)
 
   func start(_ loop: TransportLoop) throws(ToolError) {
     if isStarted.exchange(true, ordering: .relaxed) { return }
+    signal(SIGPIPE, SIG_IGN)
+    Output.standard().onClose = { [self] in load.withLock { $0 }?.report("the output was closed") }
     let descriptor = try Signals.noticeTermination(finishingWithin: 1)
     do throws(WorkerThreadError) {
       try WorkerThread.detach { [self] in
@@ -24,6 +28,7 @@ final class Interruption: Sendable {
         while Signals.termination == nil { poll(&item, 1, -1) }
         client.withLock { $0 }?.abort()
         loop.flush()
+        load.withLock { $0 }?.report("interrupted")
         Signals.release()
         if let number = Signals.termination { raise(number) }
       }

@@ -1,6 +1,7 @@
 import JSON
 import ProtomuxRPC
 import RegistryCalls
+import Synchronization
 import ToolKit
 
 /// Makes a call for each request on standard input, and prints a result line for each call, in the same order.
@@ -48,13 +49,21 @@ struct BatchCalls {
     let total = Progress.isShown(always: showsProgress) ? StandardInput.lineCount() : nil
     var progress = Progress(lookup.settings.method, total: total, always: showsProgress)
     var report = BatchReport(coding: lookup.coding, options: options)
+    func note(_ tally: BatchTally) {
+      guard kind.effect != .reads else { return }
+      let now = LoadProgress(tally: tally, rest: runner.rest)
+      Interruption.shared.load.withLock { $0 = now }
+    }
+    defer { Interruption.shared.load.withLock { $0 = nil } }
     do {
-      try runner.run(lookup.coding.kind) { reply in
+      try runner.run(kind) { reply in
         guard !isSettled else { return }
         if try lookup.reconsider(after: reply) { throw OtherCoding() }
         try readOn()
+      } onStart: {
+        note(report.tally)
       } take: { calls in
-        try report.add(calls)
+        try report.add(calls, counted: note)
         progress.advance(by: UInt64(calls.count))
       }
     } catch var error as ToolError {

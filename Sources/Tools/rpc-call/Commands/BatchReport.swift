@@ -7,13 +7,14 @@ struct BatchReport {
   private let options: OutputOptions
   private let output = Output.standard()
   private var status = ExitStatus.success
-  private var count = 0
   private var undecidedCount = 0
-  private var tally = BatchTally()
+  private(set) var tally = BatchTally()
 
   init(coding: any MethodCoding, options: OutputOptions) { (self.coding, self.options) = (coding, options) }
 
-  mutating func add(_ calls: [CallRunner.Answered]) throws(ToolError) {
+  /// - Parameter counted: called when the tally has all these calls, before a closed pipe can end the process.
+  mutating func add(_ calls: [CallRunner.Answered], counted: (BatchTally) -> Void = { _ in }) throws(ToolError) {
+    var lines: [JSON] = []
     for call in calls {
       let outcome = coding.outcome(of: call, keyText: options.text)
       var place = call.request.line
@@ -23,24 +24,25 @@ struct BatchReport {
       }
       if call.request.ticket != nil { undecidedCount += 1 }
       tally.add(outcome, line: place)
-      try output.line(line(call.request, outcome))
+      lines.append(line(call.request, outcome))
     }
-    count += calls.count
+    counted(tally)
+    for line in lines { try output.line(line) }
     try output.flush()
   }
 
   func finish() -> ExitStatus {
-    if count == 0 { Messages.warning("\(StandardInput.name) has no request") }
+    if tally.count == 0 { Messages.warning("\(StandardInput.name) has no request") }
     noteUndecided()
     if let summary = tally.summary { Messages.error(summary) }
-    if let next = tally.next { Messages.hint(next) }
+    if let next = tally.next() { Messages.hint(next) }
     return ending(status)
   }
 
   /// The reason why the batch ended matters more than the failures of single calls.
   func completing(_ error: ToolError) -> ToolError {
     noteUndecided()
-    return ToolError(ending(error.status), error.message, hints: error.hints + [tally.next].compactMap(\.self))
+    return ToolError(ending(error.status), error.message, hints: error.hints + [tally.next()].compactMap(\.self))
   }
 
   /// Scripts try again after a temporary failure.

@@ -29,7 +29,7 @@ struct RPCCallTool: ToolCommand {
     version: Version.current)
 
   @Option(
-    name: .customLong("server"),
+    name: [.customLong("server"), .customLong("peer")],
     help: ArgumentHelp(
       "A server: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable (default: $HYPERTOOLS_SERVER).",
       valueName: "server"), transform: ServerArgument.parseAddress)

@@ -130,6 +130,7 @@ struct HTTPOptions: ParsableArguments {
       throw ToolError(
         .usage, "\(cause), but no option names the tokens of those who may use it",
         hints: [
+          RPCServe.grantHint,
           "--http-tokens FILE names a file of tokens, which `registry-admin make-token FILE NAME` writes",
           "--http-read anyone lets all who can reach the server read",
         ] + (address.isLocal ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))

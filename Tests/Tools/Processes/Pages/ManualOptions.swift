@@ -69,6 +69,8 @@ struct ManualOptions {
 struct HelpOptions {
   /// For each verb, its flags and whether they take a value.
   private(set) var verbs: [String: [String: Bool]] = [:]
+  /// For each verb, the further long names of its flags, which its help leaves out.
+  private(set) var otherSpellings: [String: [String]] = [:]
   /// The help text of each argument, with the default value that follows it.
   private(set) var texts: [(text: String, standard: String?)] = []
 
@@ -84,6 +86,8 @@ struct HelpOptions {
     var flags: [String: Bool] = [:]
     for argument in command["arguments"]?.array ?? [] {
       texts.append((argument["abstract"]?.string ?? "", argument["defaultValue"]?.string))
+      let long = (argument["names"]?.array ?? []).filter { $0["kind"] == "long" }.compactMap { $0["name"]?.string }
+      otherSpellings[path.joined(separator: " "), default: []] += long.dropFirst()
       for name in argument["names"]?.array ?? [] {
         guard let name = name["name"]?.string, !["help", "h", "version"].contains(name) else { continue }
         flags[name] = argument["kind"] == "option"

@@ -58,11 +58,12 @@ func files(in folder: String) -> [String] {
   @Test(arguments: files(in: "bin"))
   func optionsMatchTheHelp(tool: String) throws {
     let page = ManualOptions(page: String(decoding: try readFile("\(checkout)/man/\(tool).1"), as: UTF8.self)).items
-    let help = try HelpOptions(tool: tool).verbs
+    let options = try HelpOptions(tool: tool)
+    let help = options.verbs
     #expect(help.values.contains { !$0.isEmpty })
     for (verb, flags) in help {
-      // hypertools(7) describes the second name of --store.
-      for (flag, takesValue) in flags where flag != "storage" {
+      // hypertools(7) describes the other spellings.
+      for (flag, takesValue) in flags where options.otherSpellings[verb]?.contains(flag) != true {
         guard let item = page[flag] else {
           Issue.record("OPTIONS of \(tool).1 lacks --\(flag) of \(verb)")
           continue

@@ -33,6 +33,13 @@ package enum StoredNodeNames {
     return names.filter { !removed.contains($0.key) || !taken.contains($0.value) }
   }
 
+  /// The nodes for a name as the tools print it, with or without what ``distinct(_:)`` adds.
+  package static func keys(called text: String, among names: [Fixed32: String]) -> [Fixed32] {
+    let name = text.prefix { $0 != "~" }
+    let start = text.dropFirst(name.count + 1)
+    return names.filter { $0.value == name && KeyIdentifier.encode($0.key).hasPrefix(start) }.keys.sorted()
+  }
+
   /// Makes names unique for display: a name that several nodes share gets `~` and the beginning of the key.
   package static func distinct(_ names: [Fixed32: String]) -> [Fixed32: String] {
     var distinct = names

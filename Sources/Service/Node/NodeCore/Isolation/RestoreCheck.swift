@@ -97,7 +97,7 @@ package final class RestoreCheck {
       peer.report(
         .otherCluster,
         "\(name) to leave: its cluster was restored from a backup of this one, so they exchange nothing; if that is a drill, "
-          + "stop it; to give up all that was written here since the backup, start this node with `registry-admin run "
+          + "stop it; to give up all that was written here since the backup, restart this node with `registry-admin start "
           + "--system \(KeyIdentifier.encode(theirs.core.key))`")
     }
   }

@@ -154,6 +154,8 @@ public struct LiveStatus: Sendable {
   package var clock: UInt64?
   /// The addresses `HOST:PORT` at which the node accepts peers and callers. Paths of Unix sockets are not disclosed.
   package var listening: [String] = []
+  /// The URL at which the node answers HTTP, unless that is a Unix socket.
+  package var http: String?
   /// The addresses that the node advertises to other members. `dht` is its `--dht`, or empty.
   package var addresses: [String] = []
   package var dht = ""

@@ -29,6 +29,7 @@ extension NodeStatus {
       if let problem = live.programProblem { object["programProblem"] = .string(problem) }
       if let text = live.joining { object["joining"] = .string(text) }
       object["listening"] = .array(live.listening.map { .string($0) })
+      if let url = live.http { object["http"] = .string(url) }
       object["addresses"] = .array(live.addresses.map { .string($0) })
       object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
       object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
@@ -89,7 +90,7 @@ extension LiveStatus {
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     (standstill, clock) = (json["standstill"]?.unsigned, json["clock"]?.unsigned)
     (programProblem, joining) = (json["programProblem"]?.string, json["joining"]?.string)
-    listening = list("listening") { $0.string } ?? []
+    (listening, http) = (list("listening") { $0.string } ?? [], json["http"]?.string)
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
     (backup, compaction) = (json["backup"].map { JobStatus($0) }, json["compaction"].map { JobStatus($0) })

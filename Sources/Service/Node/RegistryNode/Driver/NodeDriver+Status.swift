@@ -39,6 +39,7 @@ extension NodeDriver {
   package func status(at now: UInt64, live: LiveStatus?, others: [NodeWait]) throws -> NodeStatus {
     func status() throws -> NodeStatus {
       var live = live
+      if let http { live?.http = http }
       // The `peers` stage refreshes the view only on request.
       if notes != nil { noteView(at: now) }
       let waited = signing.standstill(at: now)

@@ -57,6 +57,8 @@ public final class NodeDriver {
   public let cards: CardExchange
   /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
   package var listening: [String] = []
+  /// See ``LiveStatus/http``.
+  package var http: String?
   package var dht = ""
   /// What `--cluster` adds to the status: ``LiveStatus/joining``, and the addresses that lead to other clusters.
   package var clusterWaits: (joining: String?, foreign: [NodeWait]) = (nil, [])

@@ -2,6 +2,8 @@
 enum HelpPage {
   /// A list of up to this many options is easier to read without titles.
   private static let shortListCount = 9
+  /// The column in which the parser begins the description of an option.
+  private static let labelWidth = 26
 
   /// The page for a text of the parser. Other texts, such as the version or a completion script, stay as they are.
   static func text(from generated: String, of tool: (any ToolHelp.Type)?) -> String {
@@ -16,7 +18,7 @@ enum HelpPage {
     }
     var general: [Entry] = []
     if let place = paragraphs.firstIndex(where: { $0[0] == "OPTIONS:" }) {
-      var options = entries(in: paragraphs[place].dropFirst())
+      var options = entries(in: paragraphs[place].dropFirst()).map { tool == nil ? $0 : withOneSpelling($0) }
       general = take("--version --help", from: &options)
       let groups = options.count > shortListCount ? tool?.optionGroups(of: verb) : nil
       let titled = (groups ?? [:]).map { ($0.key.uppercased(), take($0.value, from: &options)) }
@@ -50,6 +52,21 @@ enum HelpPage {
       if line.hasPrefix("  -") || entries.isEmpty { entries.append([]) }
       entries[entries.count - 1].append(line)
     }
+  }
+
+  /// An option with only the first of its long names.
+  private static func withOneSpelling(_ entry: Entry) -> Entry {
+    let words = entry[0].split(separator: " ")
+    let names = words.prefix { $0.hasPrefix("-") }
+    guard let first = names.firstIndex(where: { $0.hasPrefix("--") }), first < names.count - 1 else { return entry }
+    let value = words.dropFirst(names.count).prefix(1).filter { $0.hasPrefix("<") }
+    let label = "  " + (names[..<first] + [names[first].dropLast()] + value).joined(separator: " ")
+    let indent = String(repeating: " ", count: labelWidth)
+    let isAlone = words.count == names.count + value.count
+    var lines = isAlone ? Array(entry.dropFirst()) : entry
+    guard label.count < labelWidth, !lines.isEmpty else { return [label] + lines }
+    lines[0] = label + indent.dropFirst(label.count) + lines[0].dropFirst(labelWidth)
+    return lines
   }
 
   /// Removes the options with these names, and returns them in the order of the names.

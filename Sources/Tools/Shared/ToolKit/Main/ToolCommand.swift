@@ -8,7 +8,8 @@ extension ToolCommand {
       try FirstProcess.stepAside()
       let arguments = try MessageOptions.current.get().rest
       ProcessArguments.warn()
-      var command = try parse(arguments)
+      // Other programs may mean something else by the options that take lists in our tools.
+      var command = try parse(self is any ToolHelp.Type ? ProcessArguments.rest : arguments)
       do {
         if let flaw = TimeScale.flaw {
           throw ToolError(.usage, flaw, hint: "0.5 halves the long timers, and 2 doubles them")

@@ -19,6 +19,8 @@ public final class Output {
   /// Closures that write what other code buffers, see ``atEnd(_:)``.
   private var held: [() throws(ToolError) -> Void] = []
   private var hasFailed = false
+  /// Called before the process ends because the reader has closed the pipe. It needs SIGPIPE to be ignored.
+  package var onClose: () -> Void = {}
 
   /// Creates a writer to `descriptor`, which it does not close; messages call it `name`.
   public init(descriptor: Int32, name: String) {
@@ -123,7 +125,10 @@ public final class Output {
   }
 
   private func check(_ code: Int32) throws(ToolError) {
-    if code == EPIPE { Output.endQuietly() }
+    if code == EPIPE {
+      onClose()
+      Output.endQuietly()
+    }
     guard code != 0 else { return }
     hasFailed = true
     throw .system("cannot write to \(name)", code)

@@ -9,8 +9,10 @@ package enum ProcessArguments {
     return found.isEmpty ? words(in: content(of: "/proc/self/cmdline")) : found
   }()
 
-  /// The arguments after the tool's name, without ``MessageOptions``.
-  package static var rest: [String] { (try? MessageOptions.current.get().rest) ?? Array(all.dropFirst()) }
+  /// The arguments after the tool's name, without ``MessageOptions``, and with an option for each server of a list.
+  package static var rest: [String] {
+    ServerLists.expanded((try? MessageOptions.current.get().rest) ?? Array(all.dropFirst()))
+  }
 
   /// The command line of another process; empty if it cannot be read.
   package static func of(_ process: Int32) -> [String] { words(in: content(of: "/proc/\(process)/cmdline")) }

@@ -1,5 +1,6 @@
 public import ArgumentParser
 import ByteCoding
+import ToolKit
 
 /// Which DHT is meant: `none`, `public`, or some of its nodes.
 public enum DHTChoice: ExpressibleByArgument, Hashable, Sendable {
@@ -14,9 +15,9 @@ public enum DHTChoice: ExpressibleByArgument, Hashable, Sendable {
     case "none": self = .nobody
     case "public": self = .public
     default:
-      let words = argument.split(separator: ",", omittingEmptySubsequences: false)
-      let nodes = words.compactMap { HostArgument(argument: String($0)) }
-      guard nodes.count == words.count, !nodes.contains(where: { $0.port == 0 }) else { return nil }
+      let words = ServerLists.servers(in: argument)
+      let nodes = words.compactMap { HostArgument(argument: $0) }
+      guard !nodes.isEmpty, nodes.count == words.count, !nodes.contains(where: { $0.port == 0 }) else { return nil }
       self = .nodes(nodes)
     }
   }

@@ -4,7 +4,7 @@ import Glibc
 public import ToolKit
 import Transport
 
-/// A host on the command line: `HOST` or `HOST:PORT`.
+/// A host on the command line: `HOST`, `HOST:PORT`, or `PORT` for this machine.
 public struct HostArgument: ExpressibleByArgument, Hashable, Sendable {
   /// The port of DHT nodes, unless another one is named.
   public static let standardPort: UInt16 = 49737
@@ -16,7 +16,7 @@ public struct HostArgument: ExpressibleByArgument, Hashable, Sendable {
 
   /// Parses a host; nil when the text is malformed.
   public init?(argument: String) {
-    let parts = argument.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = argument.withHost.split(separator: ":", omittingEmptySubsequences: false)
     guard 1...2 ~= parts.count, !parts[0].isEmpty, !parts[0].contains(where: { $0.isWhitespace || $0 == "/" }) else {
       return nil
     }

@@ -1,0 +1,22 @@
+import ToolKit
+
+/// How far a batch of writes has come, for when it is cut short.
+struct LoadProgress: Sendable {
+  var tally = BatchTally()
+  var rest = CallRunner.Rest()
+
+  /// Tells the user, unless nothing was left to do.
+  func report(_ cause: String) {
+    guard !rest.isEmpty else { return }
+    var problem = ToolError(.temporary, "\(cause) after \(counted(tally.count, "request"))")
+    if tally.count > 0 { problem.message += ", the last in line \(tally.lastLine)" }
+    problem.hints = [tally.summary].compactMap(\.self)
+    if rest.startedCount > 0 {
+      let next = rest.startedCount == 1 ? "the next one" : "the next \(rest.startedCount)"
+      problem.hints.append(
+        "\(next) may have taken effect, too" + (rest.isRepeatable ? "" : "; look before you repeat any"))
+    }
+    if rest.isRepeatable, let hint = tally.next(unanswered: rest.line) { problem.hints.append(hint) }
+    Messages.report(problem)
+  }
+}
