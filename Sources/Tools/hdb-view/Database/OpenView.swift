@@ -57,7 +57,7 @@ final class OpenView {
     if options.registry?.system != nil {
       throw ToolError(
         .usage, "--system is for reading from other nodes",
-        hint: "`registry-admin init --system` gives it to this store")
+        hint: "`registry-admin init --system KEY` gives it to this store")
     }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {

@@ -116,7 +116,7 @@ struct SavedOptions {
   /// The command that starts the node of a store, for a hint.
   static func startCommand(for directory: String) -> String {
     access(directory + file, F_OK) == 0
-      ? "`registry-admin start`" : "its service or `registry-admin start --listen ADDRESS`"
+      ? "`registry-admin start`" : "`registry-admin start --listen ADDRESS`"
   }
 
   /// Keeps an adopted copy from starting with the addresses, backup folder and audit log of its original.

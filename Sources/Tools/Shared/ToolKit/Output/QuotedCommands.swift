@@ -19,7 +19,7 @@ package struct QuotedCommands: Sendable {
   /// A clause with one of these words sends the user to another node or store.
   private static let elsewhere = [
     "on a member", "on an indexer", "an indexer can", "the new node", "that node", "that server", "other node",
-    "at another", "another store", "` there", "its `", "--key KEY",
+    "at another", "another store", "` there", "its `", "--key KEY", "where the base",
   ]
   private static let tools = ["registry-admin", "hc-log", "hc-drive", "hdb-view", "ab-linearize", "rpc-call"]
   private static let verbsOfModels: Set<Substring> = [
@@ -56,14 +56,12 @@ package struct QuotedCommands: Sendable {
   }
 
   private func completed(command: Substring) -> String {
-    var words = command.split(separator: " ", omittingEmptySubsequences: false)
+    let words = command.split(separator: " ")
     guard words.count > 1, Self.tools.contains(String(words[0])), Self.otherSources.isDisjoint(with: words),
       !Self.unrelated.contains(where: command.hasPrefix), !Self.mentions.contains(String(command))
     else { return String(command) }
     let callsNodes =
       words[0] == tool && (tool == "rpc-call" || tool == "hc-drive" && Self.verbsOfModels.contains(words[1]))
-    let options = (store.map { " --store " + SafeText.word($0) } ?? "") + (callsNodes ? servers : "")
-    words[words[0] == "rpc-call" ? 0 : words[1] == "schema" ? 2 : 1] += options
-    return words.joined(separator: " ")
+    return command + (store.map { " --store " + SafeText.word($0) } ?? "") + (callsNodes ? servers : "")
   }
 }
