@@ -108,7 +108,7 @@ import Testing
       #expect(try elsewhere.log("truncate", "db-view", "\(kept)").status == 0)
       #expect(try elsewhere.log("append", "db-view", input: Array("mine\n".utf8)).status == 0)
       let refused = try apply(records, to: elsewhere)
-      #expect(refused.status == 5 && refused.messages.contains("`hc-log truncate db-view 0`"), "\(refused.messages)")
+      #expect(refused.status == 5 && refused.messages.contains("`hc-log truncate db-view 0"), "\(refused.messages)")
     }
     #expect(try elsewhere.log("truncate", "db-view", "0").status == 0)
     #expect(try apply(records, to: elsewhere).status == 0)

@@ -21,7 +21,9 @@ package struct QuotedCommands: Sendable {
     "on a member", "on an indexer", "an indexer can", "the new node", "that node", "that server", "other node",
     "at another", "another store", "` there", "its `", "--key KEY", "where the base",
   ]
-  private static let tools = ["registry-admin", "hc-log", "hc-drive", "hdb-view", "ab-linearize", "rpc-call"]
+  private static let tools = [
+    "registry-admin", "hc-log", "hc-drive", "hdb-view", "ab-linearize", "rpc-call", "rpc-serve",
+  ]
   private static let verbsOfModels: Set<Substring> = [
     "publish", "versions", "tag", "pin", "delete", "undelete", "trash", "prune", "mirror",
   ]
@@ -31,7 +33,7 @@ package struct QuotedCommands: Sendable {
 
   package init(tool: String, arguments: [String]) {
     self.tool = tool
-    guard Self.tools.contains(tool) || tool == "rpc-serve" else { return }
+    guard Self.tools.contains(tool) else { return }
     var words = arguments.prefix { $0 != "--" }
     while let word = words.popFirst() {
       let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
@@ -57,7 +59,8 @@ package struct QuotedCommands: Sendable {
 
   private func completed(command: Substring) -> String {
     let words = command.split(separator: " ")
-    guard words.count > 1, Self.tools.contains(String(words[0])), Self.otherSources.isDisjoint(with: words),
+    guard words.count > 1, Self.tools.contains(String(words[0])), words[0] != "rpc-serve" || words[1] == "--calls-only",
+      Self.otherSources.isDisjoint(with: words),
       !Self.unrelated.contains(where: command.hasPrefix), !Self.mentions.contains(String(command))
     else { return String(command) }
     let callsNodes =
