@@ -40,7 +40,7 @@ struct StageOptionsCommand: ParsableCommand {
     let directory = try command.location.resolve().path
     guard NodeLock.holder(directory: directory) == nil else { return }
     if !words.contains("-q"), !words.contains("--quiet") { command.warnOfLosses() }
-    LastRun(directory: directory).record(try OptionList(words: command.serverOptions))
+    LastRun(directory: directory).propose(try OptionList(words: command.serverOptions))
   }
 
   private func takes(_ option: String) -> Bool {

@@ -231,7 +231,7 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "`registry-admin grant NAME` prints a token for all nodes; without a database, `registry-admin init` comes first"
+    "`registry-admin grant NAME` prints a token for all nodes; a new node must first start for this machine alone"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {

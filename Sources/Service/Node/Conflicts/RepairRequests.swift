@@ -76,7 +76,7 @@ package struct RepairRequests {
     _ lost: RecordEffect, at paths: [FieldPath], on value: Value?, _ collection: RecordCollection
   ) throws -> Value? {
     guard !lost.after.isNull else { return .none }
-    guard let value, !paths.contains(where: \.isEmpty), case var object = try collection.json(value),
+    guard let value, !paths.contains(where: \.isEmpty), case let object = try collection.json(value),
       object.object != nil
     else {
       return .some(try collection.record(lost.after))
@@ -86,16 +86,24 @@ package struct RepairRequests {
     if lost.change?.kind == .patch, let patched = try? lost.change?.patching(value) {
       source = try collection.json(patched)
     }
-    for path in paths { object = Self.copying(path[...], from: source, to: object) ?? object }
-    return .some(try collection.record(object))
+    func record(isWhole: Bool) throws -> Value {
+      try collection.record(
+        paths.reduce(object) { Self.copying($1[...], from: source, to: $0, isWhole: isWhole) ?? $0 })
+    }
+    // A struct that was cleared cannot come back without its required fields.
+    if let narrow = try? record(isWhole: false) { return .some(narrow) }
+    return .some(try record(isWhole: true))
   }
 
   /// `target` with what `source` has at a path, and otherwise unchanged.
-  private static func copying(_ path: FieldPath.SubSequence, from source: JSON?, to target: JSON?) -> JSON? {
-    guard let name = path.first?.text, var object = target?.object ?? source?.object.map({ _ in JSONObject() }) else {
-      return source
-    }
-    object[name] = copying(path.dropFirst(), from: source?[name], to: object[name])
+  ///
+  /// - Parameter isWhole: whether an object on the way that `target` lacks is copied with all its members.
+  private static func copying(
+    _ path: FieldPath.SubSequence, from source: JSON?, to target: JSON?, isWhole: Bool
+  ) -> JSON? {
+    let empty = isWhole || source?.object == nil ? nil : JSONObject()
+    guard let name = path.first?.text, var object = target?.object ?? empty else { return source }
+    object[name] = copying(path.dropFirst(), from: source?[name], to: object[name], isWhole: isWhole)
     return .object(object)
   }
 

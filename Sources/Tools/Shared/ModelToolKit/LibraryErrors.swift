@@ -75,7 +75,7 @@ extension ModelFailure: ToolErrorConvertible {
         .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
         hint: "it may be another registry; `registry-admin key base` on a node prints the key for --base")
     case .noModel(let name):
-      ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
+      ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
     case .inTrash(let text):
       ToolError(
         .negative, "\(text) is in the trash",
@@ -136,5 +136,12 @@ extension ModelFailure: ToolErrorConvertible {
         "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "
           + "\(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
     }
+  }
+}
+
+extension ToolError {
+  /// `hdb-view` needs no running node, but cannot call one.
+  package static var listingHint: String {
+    (QuotedCommands.own.namesServers ? "`rpc-call list-entries`" : "`hdb-view scan`") + " lists the entries"
   }
 }

@@ -1,3 +1,4 @@
+import Glibc
 import ToolKit
 
 /// The addresses and protections with which a node last served, so that a restart can tell which ones it lacks.
@@ -18,17 +19,17 @@ package struct LastRun {
 
   package init(directory: String) { path = directory + "/node.last-run" }
 
-  package func record(_ options: OptionList) { write(Self.watched(options)) }
+  package func record(_ options: OptionList) { write(Self.watched(options), to: path) }
 
-  /// The values of an option that are Unix sockets. A node tells these to no caller.
-  package func sockets(of name: String) -> [String] {
-    ((try? OptionList(file: path))?[name].options ?? []).compactMap(\.value).filter { $0.hasPrefix("unix:") }
-  }
+  /// For a node in stages, none of which has all options. They count when the stage for peers calls ``confirm()``.
+  package func propose(_ options: OptionList) { write(Self.watched(options), to: path + ".next") }
+
+  package func confirm() { rename(path + ".next", path) }
 
   package func recordRestore() {
     var list = OptionList()
     list.append(Self.restored, nil)
-    write(list)
+    write(list, to: path)
   }
 
   /// A sentence for each option of the last run that `options` lacks.
@@ -71,7 +72,7 @@ package struct LastRun {
   }
 
   /// Errors are ignored, since a node must also start on a full disk.
-  private func write(_ options: OptionList) {
+  private func write(_ options: OptionList, to path: String) {
     guard (try? OptionList(file: path)) != options else { return }
     try? options.write(to: path, comment: "The addresses and protections of the node's last run.")
   }

@@ -89,7 +89,8 @@ package struct OptionList: Equatable {
     }
     if ["--listen", "--http", "--peer", "--advertise"].contains(name) {
       let start = value.hasPrefix("unix:") ? value.startIndex : value.firstIndex(of: "@").map(value.index(after:))
-      guard let start, value[start...].hasPrefix("unix:") else { return value.withHost }
+      guard let start else { return value.withHost }
+      guard value[start...].hasPrefix("unix:") else { return value[..<start] + String(value[start...]).withHost }
       return value[..<start] + "unix:" + absolute(path: String(value[start...].dropFirst(5)))
     }
     guard ["--exec", "--exec-lines"].contains(name), let end = value.firstIndex(of: "=") else { return value }
@@ -123,7 +124,7 @@ package struct OptionList: Equatable {
           .usage, "\(path):\(number): not an option",
           hint: "a line has one option, such as --listen 9001, and no comment; quotes are those of a JSON string")
       }
-      if Self.ofFiles.contains(String(name)) && !value.hasPrefix("/")
+      if Self.ofFiles.contains(String(name)) && !value.hasPrefix("/") && value != "-"
         || value.hasPrefix("unix:") && !value.hasPrefix("unix:/")
       {
         throw ToolError(.usage, "\(path):\(number): \(name) needs an absolute path")

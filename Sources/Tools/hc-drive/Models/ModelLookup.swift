@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import ModelToolKit
 import Models
 import Registry
 import RegistryClient
@@ -127,7 +128,7 @@ struct ModelLookup {
   private func require(in registry: SignedRegistry, ignoring holders: [Fixed32] = []) throws -> FoundModel {
     if let found = try find(in: registry, ignoring: holders) { return found }
     let name = try registry.split(text).name
-    throw ToolError(.negative, "the registry has no entry \(name)", hint: "`hdb-view scan` lists the entries")
+    throw ToolError(.negative, "the registry has no entry \(name)", hint: ToolError.listingHint)
   }
 
   private func find(in registry: SignedRegistry, ignoring holders: [Fixed32] = []) throws -> FoundModel? {

@@ -34,9 +34,13 @@ struct PeerStage: ParsableArguments {
     try Descriptors.prepare(connections: 2 * configuration.maximumConnectionCount, withStore: true)
     let store = try command.location.openNode()
     configuration.driver.sharedLogs = try node.sharedLogs(in: store)
-    let host = try NodeHost(store, directory: command.location.resolve().path, configuration, reporter)
+    let directory = try command.location.resolve().path
+    let host = try NodeHost(store, directory: directory, configuration, reporter)
     daemon.dht = (try nodes.isChosen ? nodes : command.dht.or(host.joined?.dht).serverNodes(), command.udp.port)
     try Daemon.check(command.listen, peers: command.connect, nodes: daemon.dht.nodes)
-    try daemon.run(host, keyPair: host.keyPair, configuration) { command.readiness.announce() }
+    try daemon.run(host, keyPair: host.keyPair, configuration) {
+      LastRun(directory: directory).confirm()
+      command.readiness.announce()
+    }
   }
 }

@@ -8,6 +8,8 @@ import NodeToolKit
 import Registry
 import RegistryNode
 import ToolKit
+import Transport
+import TransportToolKit
 
 struct NodeReport {
   let keys: Keys
@@ -64,11 +66,25 @@ struct NodeReport {
   }
 
   /// Where the running node accepts peers and callers.
-  var listening: [String] { (status.live?.listening ?? []) + sockets(of: "--listen") }
-  var http: String? { status.live?.http ?? sockets(of: "--http").first }
+  var listening: [String] {
+    (status.live?.listening ?? []) + values(of: "--listen", in: .peers).filter { $0.hasPrefix("unix:") }
+  }
 
-  private func sockets(of option: String) -> [String] {
-    isRunning && !isStaged ? LastRun(directory: storage).sockets(of: option) : []
+  var http: String? {
+    status.live?.http
+      ?? values(of: "--http", in: .calls).last { !$0.hasSuffix(":0") }
+      .map { $0.hasPrefix("unix:") || $0.hasPrefix("http:") ? $0 : "http://" + $0 }
+  }
+
+  /// Addresses from the command line of the node. Its status has no Unix sockets, and in stages no HTTP address.
+  private func values(of option: String, in stage: NodeStage) -> [String] {
+    guard let process = isStaged ? stages.first(where: { $0.stage == stage })?.processID : processID,
+      let list = try? OptionList(words: Array(ProcessArguments.of(process).drop { !$0.hasPrefix("-") }))
+    else { return [] }
+    return list[option].options.compactMap(\.value).map { text in
+      guard case .unix(let path)? = TransportAddress(text), !text.hasPrefix("http:") else { return text.withHost }
+      return "unix:" + (path.hasPrefix("/") ? path : Folder.resolved("/proc/\(process)/cwd/" + path) ?? path)
+    }
   }
 
   var system: AutobaseStatus.View? { base.views.last }

@@ -2,7 +2,7 @@ import ByteCoding
 import RegistryCalls
 import ToolKit
 
-/// The key of `--once`. Use it only on the main thread.
+/// The key of `--once`. Only the main thread may use ``isAtStake``.
 final class OnceKey: @unchecked Sendable {
   let text: String
   /// Whether a server may have got a write that must not count twice.
@@ -20,6 +20,11 @@ final class OnceKey: @unchecked Sendable {
     let isMadeUp =
       text.hasPrefix(Self.prefix) && Hex.decode(String(text.dropFirst(Self.prefix.count)))?.count == Self.size
     (key, isOfUser) = (isMadeUp ? nil : WriteKey(text), given != nil)
+  }
+
+  /// How to go on with a batch. Equal requests are told apart by their numbers, so a part of the input will not do.
+  var resumption: String {
+    "send the whole input again with --idempotency-key \(SafeText.word(text)): what is done does not count twice"
   }
 
   /// Replaces a temporary exit status if a retry is unsafe: a script would run again with a new generated key.

@@ -48,10 +48,10 @@ struct BatchCalls {
     if !lookup.presumesRegistry || !first.hasCall { try readOn() }
     let total = Progress.isShown(always: showsProgress) ? StandardInput.lineCount() : nil
     var progress = Progress(lookup.settings.method, total: total, always: showsProgress)
-    var report = BatchReport(coding: lookup.coding, options: options)
+    var report = BatchReport(coding: lookup.coding, options: options, once: settings.once)
     func note(_ tally: BatchTally) {
       guard kind.effect != .reads else { return }
-      let now = LoadProgress(tally: tally, rest: runner.rest)
+      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once)
       Interruption.shared.load.withLock { $0 = now }
     }
     defer { Interruption.shared.load.withLock { $0 = nil } }

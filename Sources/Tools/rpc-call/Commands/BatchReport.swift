@@ -5,12 +5,21 @@ import ToolKit
 struct BatchReport {
   private let coding: any MethodCoding
   private let options: OutputOptions
+  private let once: OnceKey?
   private let output = Output.standard()
   private var status = ExitStatus.success
   private var undecidedCount = 0
   private(set) var tally = BatchTally()
 
-  init(coding: any MethodCoding, options: OutputOptions) { (self.coding, self.options) = (coding, options) }
+  init(coding: any MethodCoding, options: OutputOptions, once: OnceKey? = nil) {
+    (self.coding, self.options, self.once) = (coding, options, once)
+  }
+
+  /// How to continue after a failure, unless the generated key of `--once` has its own advice.
+  private func next(after status: ExitStatus) -> String? {
+    guard let hint = tally.next(), once?.ending(ending(status)) == nil else { return nil }
+    return once?.key == nil || tally.forbidsRepeat ? hint : once?.resumption
+  }
 
   /// - Parameter counted: called when the tally has all these calls, before a closed pipe can end the process.
   mutating func add(_ calls: [CallRunner.Answered], counted: (BatchTally) -> Void = { _ in }) throws(ToolError) {
@@ -35,14 +44,15 @@ struct BatchReport {
     if tally.count == 0 { Messages.warning("\(StandardInput.name) has no request") }
     noteUndecided()
     if let summary = tally.summary { Messages.error(summary) }
-    if let next = tally.next() { Messages.hint(next) }
+    if let next = next(after: status) { Messages.hint(next) }
     return ending(status)
   }
 
   /// The reason why the batch ended matters more than the failures of single calls.
   func completing(_ error: ToolError) -> ToolError {
     noteUndecided()
-    return ToolError(ending(error.status), error.message, hints: error.hints + [tally.next()].compactMap(\.self))
+    return ToolError(
+      ending(error.status), error.message, hints: error.hints + [next(after: error.status)].compactMap(\.self))
   }
 
   /// Scripts try again after a temporary failure.

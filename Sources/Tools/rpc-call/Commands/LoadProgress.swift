@@ -4,6 +4,7 @@ import ToolKit
 struct LoadProgress: Sendable {
   var tally = BatchTally()
   var rest = CallRunner.Rest()
+  var once: OnceKey?
 
   /// Tells the user, unless nothing was left to do.
   func report(_ cause: String) {
@@ -11,12 +12,12 @@ struct LoadProgress: Sendable {
     var problem = ToolError(.temporary, "\(cause) after \(counted(tally.count, "request"))")
     if tally.count > 0 { problem.message += ", the last in line \(tally.lastLine)" }
     problem.hints = [tally.summary].compactMap(\.self)
+    let needsCare = !rest.isRepeatable && once == nil
     if rest.startedCount > 0 {
       let next = rest.startedCount == 1 ? "the next one" : "the next \(rest.startedCount)"
-      problem.hints.append(
-        "\(next) may have taken effect, too" + (rest.isRepeatable ? "" : "; look before you repeat any"))
+      problem.hints.append("\(next) may have taken effect, too" + (needsCare ? "; look before you repeat any" : ""))
     }
-    if rest.isRepeatable, let hint = tally.next(unanswered: rest.line) { problem.hints.append(hint) }
+    if !needsCare, let hint = once?.resumption ?? tally.next(unanswered: rest.line) { problem.hints.append(hint) }
     Messages.report(problem)
   }
 }

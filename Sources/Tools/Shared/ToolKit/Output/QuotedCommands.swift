@@ -7,9 +7,9 @@ package struct QuotedCommands: Sendable {
 
   /// Commands that begin like this use no store, make a new one, or are only mentioned.
   private static let unrelated = [
-    "registry-admin make-token", "registry-admin snapshots", "registry-admin restore", "registry-admin key",
-    "registry-admin schema build", "registry-admin schema infer", "hc-log cat", "hc-log export", "hc-log import",
-    "hc-drive serve", "hdb-view apply", "ab-linearize read", "rpc-call --make-identity", "rpc-call --ping",
+    "registry-admin make-token", "registry-admin snapshots", "registry-admin restore",
+    "registry-admin schema build", "registry-admin schema infer", "hc-log cat --", "hc-log export", "hc-log import",
+    "hc-drive serve", "hdb-view apply", "ab-linearize read", "rpc-call --make-identity",
     "rpc-call --server",
   ]
   private static let mentions = [
@@ -19,7 +19,8 @@ package struct QuotedCommands: Sendable {
   /// A clause with one of these words sends the user to another node or store.
   private static let elsewhere = [
     "on a member", "on an indexer", "an indexer can", "the new node", "that node", "that server", "other node",
-    "at another", "another store", "` there", "its `", "--key KEY", "where the base",
+    "at another", "another store", "` there", "its `", "on a node", "their --rights", "the server must", "admits it",
+    "where the base",
   ]
   private static let tools = [
     "registry-admin", "hc-log", "hc-drive", "hdb-view", "ab-linearize", "rpc-call", "rpc-serve",
@@ -40,11 +41,14 @@ package struct QuotedCommands: Sendable {
       guard let value = parts.dropFirst().first ?? words.first else { break }
       switch parts[0] {
       case "-s", "--store", "--storage": store = value
-      case "--server", "--peer", "--base", "--dht", "--identity": servers += " \(parts[0]) \(SafeText.word(value))"
+      case "--server", "--peer", "--base", "--system", "--dht", "--identity":
+        servers += " \(parts[0]) \(SafeText.word(value))"
       default: break
       }
     }
   }
+
+  package var namesServers: Bool { !servers.isEmpty }
 
   package func completed(_ text: String) -> String {
     guard store != nil || !servers.isEmpty, text.utf8.contains(UInt8(ascii: "`")) else { return text }
@@ -64,7 +68,8 @@ package struct QuotedCommands: Sendable {
       !Self.unrelated.contains(where: command.hasPrefix), !Self.mentions.contains(String(command))
     else { return String(command) }
     let callsNodes =
-      words[0] == tool && (tool == "rpc-call" || tool == "hc-drive" && Self.verbsOfModels.contains(words[1]))
+      ["rpc-call", "hc-drive"].contains(tool)
+      && (words[0] == "rpc-call" || words[0] == "hc-drive" && Self.verbsOfModels.contains(words[1]))
     return command + (store.map { " --store " + SafeText.word($0) } ?? "") + (callsNodes ? servers : "")
   }
 }
