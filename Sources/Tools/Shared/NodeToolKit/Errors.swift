@@ -6,6 +6,10 @@ extension TransportError: ToolErrorConvertible {
     guard case .listenFailed(let address, _) = self, case .tcp(_, let port) = address, port != 0 else {
       return ToolError(.localIO, "\(self)")
     }
-    return ToolError(.localIO, "\(self)", hint: "port 0 lets the system choose a free one")
+    return ToolError(
+      .localIO, "\(self)",
+      hints: [
+        "if an earlier node has it, `pgrep -a rpc-serve` shows its store", "port 0 lets the system choose a free one",
+      ])
   }
 }

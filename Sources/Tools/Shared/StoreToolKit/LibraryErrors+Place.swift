@@ -49,7 +49,7 @@ extension ToolError {
     let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     if let foreign = foreignStore(folder) { return foreign }
     guard access("\(folder)/\(SecretDirectory.name)/seed", F_OK) == 0 else {
-      return ToolError(.localIO, "no store at \(path)", hint: hint)
+      return ToolError(.localIO, "no store at \(path)", hints: [ToolError.hint(forEarlierStore: folder), hint])
     }
     return ToolError(
       .localIO, "the database \(path) is lost, but its secrets are there",

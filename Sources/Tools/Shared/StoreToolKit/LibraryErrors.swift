@@ -16,7 +16,7 @@ extension StoreError: ToolErrorConvertible {
       }
     if case .missing(let path) = self {
       return .missingStore(
-        path, hint: "`hc-log create NAME` makes one; --store or HYPERTOOLS_STORE names another")
+        path, hint: "`hc-log create NAME` makes a new, empty one")
     }
     // A tool may have committed part of its work before this commit failed, so the library's text would be wrong here.
     if case .diskFull(let path) = self {

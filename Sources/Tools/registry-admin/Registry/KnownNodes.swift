@@ -12,7 +12,7 @@ struct KnownNodes {
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
   private let writers: [Fixed32]
   /// Includes the node's own name before it has written a card.
-  private let storedNames: [Fixed32: String]
+  let storedNames: [Fixed32: String]
   private let localKey: Fixed32?
   private let live: LiveStatus?
 

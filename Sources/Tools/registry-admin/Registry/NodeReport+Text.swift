@@ -11,7 +11,8 @@ extension NodeReport {
     let hasFiles = (status.live?.copies?.keptCount ?? 0) > 0
     table.add("storage", "\(storage), \(sizeText(storeSize))" + (hasFiles ? ", not counting large files" : ""))
     table.add("node", nodeText)
-    table.add("name", keys.local.flatMap(nodes.name) ?? "none: it gets one when the node runs")
+    table.add(
+      "name", keys.local.flatMap { nodes.name($0) ?? nodes.storedNames[$0] } ?? "none: it gets one when the node runs")
     for address in listening { table.add("address", SafeText.line(address)) }
     if let advertised = status.live?.addresses, !advertised.allSatisfy(listening.contains) {
       table.add("advertised as", SafeText.line(advertised.joined(separator: ", ")))

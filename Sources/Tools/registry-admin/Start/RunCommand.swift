@@ -47,7 +47,11 @@ struct RunCommand: ParsableCommand {
 
   /// The command for these options, if the server takes them, too.
   static func checked(_ words: [String]) throws -> Self {
-    let command = try parse(words)
+    let command: Self
+    // The parser's own error would show the usage of `run`.
+    do { command = try parse(words) } catch  where exitCode(for: error) == .validationFailure {
+      throw ValidationError(message(for: error))
+    }
     try command.check(command.serverArguments() + Messages.arguments)
     return command
   }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import NodeToolKit
+import RegistryNode
 import ToolKit
 
 /// The options with which `start` runs a node: those in the store's file, as the command line changes them.
@@ -10,6 +11,8 @@ struct SavedOptions {
   private let directory: String
   private let old: OptionList?
   private let new: OptionList
+
+  private let hasDatabase: Bool
 
   private static let file = "/node.options"
   private static let fileOfOriginal = "/node.options.original"
@@ -29,7 +32,7 @@ struct SavedOptions {
     if let name = given.names.first(where: dropped.contains) {
       throw ValidationError("only one of \(name) and --without \(name.dropFirst(2)) can be given")
     }
-    self.directory = directory
+    (self.directory, self.hasDatabase) = (directory, hasDatabase)
     old = try OptionList(file: directory + Self.file)?.filter { !hasDatabase || !Self.ofFirstStart.contains($0.name) }
     if let name = old?.names.first(where: Self.reserved.contains) {
       throw ToolError(.usage, "\(directory + Self.file): \(name) cannot be saved")
@@ -62,9 +65,12 @@ struct SavedOptions {
     let original = directory + Self.fileOfOriginal
     throw ToolError(
       .usage, "no options are given, and none are saved in \(directory)",
-      hints: [
-        "name the store of a node with --store, or give at least an address, such as --listen 9001"
-      ] + (access(original, F_OK) == 0 ? ["this store is a copy; \(original) has the options of its original"] : []))
+      hints: (hasDatabase
+        ? ["give at least an address, such as --listen 9001"]
+        : [
+          "there is no database; " + ToolError.hint(forEarlierStore: "."),
+          "for a new, empty one, give at least an address, such as --listen 9001",
+        ]) + (access(original, F_OK) == 0 ? ["this store is a copy; \(original) has the options of its original"] : []))
   }
 
   /// The running node may come from `run`, or be older than an edit of the file, so only its command line tells.
@@ -75,8 +81,10 @@ struct SavedOptions {
       .filter { !Self.reserved.contains($0.name) && ($0.name != "--sync" || new.names.contains("--sync")) }
     let names = new.names(differingFrom: running).filter { !Self.ofFirstStart.contains($0) }
     guard !names.isEmpty else { return }
+    let isStaged = NodeStage.allCases.contains { $0.holder(directory: directory) != nil }
     throw ToolError(
-      .refused, "the node is running with other options: \(names.joined(separator: ", "))",
+      .refused,
+      "the node is running " + (isStaged ? "in stages" : "with other options: \(names.joined(separator: ", "))"),
       hint: "first run `registry-admin stop --store \(SafeText.word(directory))`")
   }
 

@@ -76,6 +76,7 @@ extension CallFailure {
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
       hints = ["JavaScript nodes, earlier releases and commands know neither --consistency nor --once"]
     }
+    if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [

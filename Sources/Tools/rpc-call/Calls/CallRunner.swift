@@ -426,8 +426,7 @@ final class CallRunner {
     if waitsForSignatures, let first = unsigned.first {
       problem = ToolError(
         .temporary, "\(settings.method): \(first.message)",
-        hint: "it counts once a majority of the indexers votes; "
-          + "at that server, `rpc-call node-status` tells what the node waits for")
+        hint: "it counts once a majority of the indexers votes; " + settings.statusHint("what the node waits for"))
     } else if doubtCount > 0, error.code == .timeoutExceeded,
       RegistryMethod.waits(kind.method) || options.consistency == .settled && kind.effect == .reads
     {

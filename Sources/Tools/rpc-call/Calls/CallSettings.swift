@@ -38,3 +38,10 @@ struct CallSettings: Sendable {
 
   var time: String { DurationArgument(milliseconds: Int64(timeoutMilliseconds)).description }
 }
+
+extension CallSettings {
+  /// Names the command that shows the status of the called node.
+  func statusHint(_ subject: String) -> String {
+    (isOfStore ? "`registry-admin status`" : "at that server, `rpc-call node-status`") + " tells " + subject
+  }
+}

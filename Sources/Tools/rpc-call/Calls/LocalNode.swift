@@ -36,7 +36,9 @@ struct LocalNode {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else {
       let code = errno
-      if code == ENOENT || code == ENOTDIR { throw ToolError(.usage, "\(folder) is not the store of a node") }
+      if code == ENOENT || code == ENOTDIR {
+        throw ToolError(.usage, "\(folder) is not the store of a node", hint: ToolError.hint(forEarlierStore: folder))
+      }
       throw .system("cannot open \(path)", code, hint: "run this as the owner of the store, or use --server")
     }
     defer { close(descriptor) }

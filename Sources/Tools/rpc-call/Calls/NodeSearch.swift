@@ -34,6 +34,9 @@ enum NodeSearch {
     guard status < 126 else {
       throw ToolError(.localIO, "--base needs hdb-view", hint: "it must be beside rpc-call or on the PATH")
     }
+    if status == ExitStatus.temporary.rawValue, servers.count > 1 {
+      throw ToolError(.temporary, "none of the \(servers.count) servers leads to a node that can be called")
+    }
     if status != 0 { exit(status) }
     var found: [ServerArgument] = []
     while let line = try lines.next() { found.append(try ServerArgument.parse(String(decoding: line, as: UTF8.self))) }

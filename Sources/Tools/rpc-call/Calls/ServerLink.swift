@@ -135,7 +135,9 @@ struct ServerLink {
 
   private var nextStep: String? {
     guard lastCause == .hangUp else {
-      if settings.isOfStore { return "is the node of this store running? `registry-admin status` tells" }
+      if settings.isOfStore {
+        return "is the node of this store running? `registry-admin status` tells, and `registry-admin start` resumes it"
+      }
       return settings.servers.count == 1
         ? "is the server running? `rpc-call --ping` with the same server tells more" : nil
     }

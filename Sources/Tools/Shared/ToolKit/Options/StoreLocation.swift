@@ -55,3 +55,11 @@ public struct StoreLocation: ParsableArguments {
     return System.environment("HOME").map { $0 + "/.local/share/hypertools" }
   }
 }
+
+extension ToolError {
+  /// What to say before offering a new store: the user may only be in another folder than last time.
+  package static func hint(forEarlierStore path: String) -> String {
+    "if you made it earlier, " + (path.hasPrefix("/") ? "" : "go back to that folder, or ")
+      + "name it with --store or HYPERTOOLS_STORE"
+  }
+}
