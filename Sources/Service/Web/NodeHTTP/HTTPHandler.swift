@@ -12,7 +12,7 @@ import Transport
 
 /// Answers HTTP requests with calls to the registry. Requests that arrive together run as one batch, like RPC calls.
 final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
-  private let router: Router
+  private var router: Router
   private let access: Access
   private let hub: Hub
   private let host: NodeHost
@@ -51,11 +51,13 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     loop.assertOnThread()
     // Each request comes here first, so its token is judged by the present grants.
     host.followGrants()
+    router.note(head)
     return hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
   }
 
   func cachedResponse(to head: HTTPRequest) -> CachedResponse? {
     loop.assertOnThread()
+    router.note(head)
     return hub.cachedResponse(to: head) {
       host.followGrants()
       let context = host.node.store.context

@@ -21,6 +21,11 @@ enum Health {
     return response((status.obstacles + fetch).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
   }
 
+  /// `/ready?sticky` at a node that no proxy has chosen.
+  static let unused = HTTPResponse.json(
+    ["status": "unused", "error": "no request has had the header X-Sticky since the start", "code": "unused"],
+    .unavailable)
+
   private static func response(_ problems: [NodeWait]) -> HTTPResponse {
     guard let first = problems.first else { return .json(["status": "ok"]) }
     return .json(

@@ -15,6 +15,8 @@ public struct Router: Sendable {
   package var index: IndexSource?
   package var mirrorFigures: @Sendable () -> MirrorFigures? = { nil }
   package var conflicts: @Sendable () -> ConflictIndex? = { nil }
+  /// Whether a request has had the header `X-Sticky`; see ``note(_:)``.
+  private var isSticky = false
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
@@ -27,6 +29,12 @@ public struct Router: Sendable {
     self.access = access
     self.observer = observer
   }
+
+  /// Call it for each request, also for those of the hub.
+  ///
+  /// An upload must stay at one node, and a proxy does not remember which one it has used. So it marks its requests, and
+  /// finds that node again by `/ready?sticky`, which a node fails from its start until it gets such a request.
+  package mutating func note(_ head: HTTPRequest) { isSticky = isSticky || head.fields["X-Sticky"] != nil }
 
   /// The definition at hand may be out of date, or need blocks that are not here yet. So the node is asked for it before
   /// a request is refused because of it.
@@ -141,7 +149,7 @@ public struct Router: Sendable {
     case .changes:
       let feed = try ChangeFeed(request, query, consistency) { try observer.node.definition() }
       return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
-    case .status: return status
+    case .status: return status(for: (try? access.caller(of: request, needing: .read))?.grant.name)
     case .conflicts: return try ConflictList(query).step(conflicts() ?? ConflictIndex())
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
@@ -174,6 +182,7 @@ public struct Router: Sendable {
 
   /// Many load balancers can send neither a token nor a name.
   private func readiness(_ request: HTTPRequest, _ target: RequestTarget) -> Step {
+    if !isSticky, target.parameters.contains(where: { $0.name == "sticky" }) { return .answer(Health.unused) }
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
     let needsReplicas = target.parameters.contains { $0.name == "replicas" }
     return .report("http-ready") { [observer] _ in
@@ -186,11 +195,12 @@ public struct Router: Sendable {
     (try? node.base.reading { try node.recordCountsAtOnce() }) ?? []
   }
 
-  private var status: Step {
+  private func status(for caller: String?) -> Step {
     .report("node-status") { [observer] service in
       var object = try JSON(parsingExactly: service.describe?() ?? []).object ?? JSONObject()
       object["records"] = .object(
         JSONObject(Self.counts(service.node).map { ($0.collection.name, .integer(Int64($0.count))) }))
+      object["caller"] = caller.map { .string($0) }
       // Like `/metrics`, these are for the node's HTTP clients, and not for its peers and RPC callers.
       let figures = observer.figures
       if let free = figures.freeByteCount {

@@ -135,6 +135,43 @@ import Testing
     try server.stop()
   }
 
+  @Test func collectionsMayHaveTheNamesOfTheHubsLists() throws {
+    try run(
+      #"""
+      publish me/a
+      jq '{namespace, types, collections: [.collections[0] | .name = ("models", "datasets")]}' \
+        '\#(checkout)/examples/scores/schema.json' >schema.json
+      registry-admin schema set schema.json
+      for name in models datasets; do rpc-call put-$name '{"model":"own-'$name'","test":"t","value":1}'; done
+      """#)
+    try Browser.expect(web, shows: [">me/a<", "#collection=%40registry%2Fmodels\""])
+    for name in ["models", "datasets"] {
+      try Browser.expect(
+        "\(web)/#collection=@registry/\(name)&entry=[\"own-\(name)\",\"t\"]",
+        shows: [">own-\(name)<", "#collection=%40registry%2F\(name)&amp;test=t"], without: [">me/a<"])
+    }
+    try server.stop()
+  }
+
+  @Test func mirrorIsShownWithoutItsUpstream() throws {
+    try run(
+      "echo '![logo](a.gif)' >files/README.md; echo 1 >files/a.gif; for n in a b; do hc-drive publish files far/$n; done"
+    )
+    let near = try Server(
+      Store.withRegistry(), ["--http", "127.0.0.1:0", "--drives", "--upstream", web, "--upstream-allow", "*"])
+    for (name, file) in [("far/a", "README.md"), ("far/b", "a.gif")] {
+      try #require(near.store.drive("mirror", name, "--upstream", web, "--exclude", file).status == 0)
+    }
+    let address = try "http://\(near.web())"
+    try Browser.expect("\(address)/#entry=far/a", shows: [">not kept here<"])
+    try Browser.expect("\(address)/#entry=far/a&model.tab=card", shows: ["Only the upstream has the card"])
+    try Browser.expect("\(address)/#entry=far/b", shows: [">logo</span>"])
+    let metrics = try Command("curl", ["-s", "\(address)/metrics"]).run().lines
+    #expect(metrics.contains("hypertools_upstream_requests_total 0"))
+    try near.stop()
+    try server.stop()
+  }
+
   @Test func mirrorNamesItsUpstreamAndWhatItLacks() throws {
     let commit = try run("echo 1 >files/weights; publish far/a 'license: mit'")[0]
     let near = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0", "--drives"])

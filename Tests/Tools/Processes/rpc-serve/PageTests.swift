@@ -110,6 +110,25 @@ import Testing
     try server.stop()
   }
 
+  @Test(arguments: [[], ["--schema", "\(checkout)/examples/shop.json"]])
+  func readerSignsInAndOut(options: [String]) throws {
+    let store = Store()
+    try #require(store.run("registry-admin", ["init", "--private"] + options).status == 0)
+    let server = try Server(store, ["--http", "127.0.0.1:0"])
+    let token = try #require(store.run("registry-admin", ["grant", "-q", "ann"]).lines.first)
+    let script = """
+      await until(() => !$('gate').hidden)
+      const before = $('account').innerText.trim()
+      $('token').value = '\(token)'; $('gate').requestSubmit(); await until(() => $('caller').textContent)
+      const during = $('account').innerText
+      navigation.onnavigate = (event) => event.preventDefault()
+      $('sign-out').click()
+      return [before, during, sessionStorage.length].join('|')
+      """
+    #expect(try Browser.run(script, at: "http://\(server.web())/#view=nodes") == "|Signed in as ann Sign out|0")
+    try server.stop()
+  }
+
   @Test(arguments: [true, false])
   func publicNameShowsModelsOrAsksForAToken(isKnown: Bool) throws {
     let options = isKnown ? ["--http-url", "http://models.example/registry/", "--http-read", "anyone"] : []

@@ -22,14 +22,18 @@ const cardAttributes = Object.entries({ start: /^\d{1,9}$/, colspan: /^\d\d?$/, 
 /** @type {{ path: string, body: HTMLElement | null } | null} The last card that was loaded. */
 let knownCard = null
 
+/** @param {Model} model */
+const cardFile = ({ files }) => files.items.find(({ path }) => path === 'README.md')
+
 /**
- * The text of a card; null if there is nothing to see.
+ * The text of a card; null if there is nothing to see, or if the node would have to ask its upstream.
  * @param {Model} model
  * @param {Version} version
  */
-async function cardBody({ entry, files }, version) {
-  if (!files.items.some(({ path }) => path === 'README.md')) return null
-  const path = modelPath(entry.name, 'card', version.id)
+async function cardBody(model, version) {
+  const file = cardFile(model)
+  if (!file || file.kept === false) return null
+  const path = modelPath(model.entry.name, 'card', version.id)
   if (knownCard && knownCard.path === path) return knownCard.body
   // A document from this parser runs and loads nothing, and none of its nodes enters the page.
   const { body } = new DOMParser().parseFromString((await get(path)).html, 'text/html')
@@ -52,6 +56,11 @@ const hasCard = async (model, version) =>
 async function cardOf(model, version) {
   const body = await cardBody(model, version).catch((error) => isMissing(error) ? null : Promise.reject(error))
   const tables = dataSetTables(model)
+  const file = cardFile(model)
+  if (file && file.kept === false) {
+    return [...tables, note('Only the upstream has the card. It is shown after a download of ',
+      fileLink(model.entry.name, version, file.path, file.path), '.')]
+  }
   if (!body) return tables.length ? tables : [note('This version has no card. The text of README.md would be here.')]
   const files = new Map(model.files.items.map((file) => [file.path, file]))
   /** @type {Card} */

@@ -36,7 +36,7 @@ function sortedSelection(collection) {
  * @type {(collection: string, field: string, value: string) => string}
  */
 function filterLink(collection, field, value) {
-  const isSame = current && current.name === collection
+  const isSame = current && current.id === collection
   const order = [...place()].filter(([name]) => isSame && /^(index|reverse)$/.test(name))
   return '#' + new URLSearchParams([['collection', collection], ...order, [slot(field), value]])
 }

@@ -72,7 +72,7 @@ function hubCollections(entries) {
   /** @type {[HubKind, string, string][]} */
   const kinds = [['models', 'Models', 'model'], ['datasets', 'Data sets', 'data set']]
   return kinds.map(([kind, title, noun]) => ({
-    ...entries, kind, name: kind, path: '/api/' + kind, title, noun, nouns: noun + 's', indexes: [],
+    ...entries, kind, id: kind, name: kind, path: '/api/' + kind, title, noun, nouns: noun + 's', indexes: [],
     columns: entries.columns.slice(0, 1),
     filters: Object.keys(tagPrefixes(kind)).map((name) => ({ name, kind: { name: 'string' }, isBytes: false }))
   }))

@@ -35,7 +35,7 @@ async function showList(collection) {
   const isFiltered = String(selection(collection)) !== ''
   fill($('none'), isFiltered ? 'No ' + collection.noun + ' matches.' : 'There are no ' + collection.nouns + ' yet.')
   fill($('others'), ...(collection.kind ? ['This list has what clients of the hub can load. ',
-    make('a', { href: '#' + new URLSearchParams({ collection: entries().name, ...search && { search } }) },
+    make('a', { href: '#' + new URLSearchParams({ collection: entries().id, ...search && { search } }) },
       search ? 'Search all entries' : 'Show all entries')] : []))
   const isNew = query !== listing.query || !listing.records.length
   listing.query = query

@@ -18,7 +18,7 @@ async function chooseList() {
   const [before, { kind }] = [location.hash, hubName(place().get('entry') || '')]
   const found = await findOnHub(kind, 1, null, new AbortController().signal).catch(() => ({ records: [] }))
   if (location.hash !== before) return
-  history.replaceState(null, '', link({ collection: found.records.length ? kind : entries().name }))
+  history.replaceState(null, '', link({ collection: found.records.length ? kind : entries().id }))
   show()
 }
 
@@ -27,7 +27,7 @@ function show() {
   if (hasRegistry() && [...place().keys()].every((name) => /^(entry$|model\.)/.test(name))) return void chooseList()
   const [isNodes, isTrash, isConflicts] = [showsNodes(), showsTrash(), showsConflicts()]
   const isOther = isNodes || isTrash || isConflicts
-  const chosen = collections.find(({ name }) => name === place().get('collection')) || entries()
+  const chosen = collections.find(({ id }) => id === place().get('collection')) || entries()
   const entry = isOther || !chosen ? null : place().get('entry')
   const isModel = entry !== null && chosen.hasModels
   const isNew = entry !== opened || chosen !== current
@@ -41,7 +41,7 @@ function show() {
   $('trash').hidden = !isTrash
   $('to-trash').hidden = !hasRegistry()
   fill($('collections'), ...collections.map((collection) => make('a', {
-    href: '#' + new URLSearchParams({ collection: collection.name }),
+    href: '#' + new URLSearchParams({ collection: collection.id }),
     ariaCurrent: !isOther && collection === chosen ? 'page' : 'false'
   }, collection.title)))
   $('to-nodes').ariaCurrent = isNodes ? 'page' : 'false'
@@ -105,6 +105,7 @@ $('gate').addEventListener('submit', (event) => {
   show()
   poll()
 })
+$('sign-out').addEventListener('click', signOut)
 document.addEventListener('keydown', takeKey)
 document.addEventListener('visibilitychange', () => document.hidden ? stream.abort() : poll())
 addEventListener('hashchange', show)

@@ -80,7 +80,7 @@ function entryFacts(collection, entry, summary) {
   /** @param {Field} field */
   const isDull = (field) => field.isBytes || field.name === 'type' && /^(model|dataset)$/.test(entry.type)
   const fields = collection.filters.filter((field) => !isDull(field) && text(entry, field)).map((field) =>
-    chip(field.name, text(entry, field), filterLink(collection.name, field.name, text(entry, field))))
+    chip(field.name, text(entry, field), filterLink(collection.id, field.name, text(entry, field))))
   const mark = kind === 'datasets' && make('span', { className: 'chip branch' }, 'data set')
   const chips = [mark, summary && mirrorMark(summary), ...traits, ...sources, ...fields]
   const { description } = entry

@@ -14,9 +14,8 @@ function picture(source, card) {
   // A card that was written for another hub names its own files by their addresses there.
   const far = address.match(/^https?:\/\/[^/]+\/(?:datasets\/)?(.+?)\/(?:resolve|raw|blob)\/[^/]+\/(.+)/)
   const file = card.files.get(cardPath(far && far[1] === hubName(card.model.entry.name).id ? far[2] : address))
-  if (!file || !/\.(png|jpe?g|gif|webp|avif|svg)$/i.test(file.path) || Number(file.size) > pictureLimits.size) {
-    return standIn
-  }
+  if (!file || file.kept === false) return standIn
+  if (!/\.(png|jpe?g|gif|webp|avif|svg)$/i.test(file.path) || Number(file.size) > pictureLimits.size) return standIn
   card.loads.push(async () => {
     const reply = await ask(filePath(card.model.entry.name, card.version, file.path))
     if (!reply.ok) return

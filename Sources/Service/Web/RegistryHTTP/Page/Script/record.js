@@ -46,7 +46,7 @@ function recordFacts(collection, record) {
   return facts(collection.columns.map((field) => {
     const [value, className] = [text(record, field), field.isBytes ? 'key' : '']
     if (!value || !collection.filters.includes(field)) return [field.name, value && make('span', { className }, value)]
-    const href = filterLink(collection.name, field.name, plain(record[field.name]))
+    const href = filterLink(collection.id, field.name, plain(record[field.name]))
     return [field.name, make('a', { href, className }, value)]
   }))
 }

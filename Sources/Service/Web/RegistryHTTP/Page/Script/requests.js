@@ -104,3 +104,9 @@ function takeToken() {
   sessionStorage.setItem('token ' + root, token)
   $('gate').hidden = true
 }
+
+/** Forgets the token, and all that the page has loaded with it. */
+function signOut() {
+  sessionStorage.removeItem('token ' + root)
+  location.reload()
+}

@@ -9,6 +9,7 @@
  * @typedef {{ name: string, key: string[] }} Index
  * @typedef {object} Collection
  * @property {string} name
+ * @property {string} id What stands for it in the address: its name, or its full name if a list of the hub has that.
  * @property {string} path
  * @property {string[]} key
  * @property {Index[]} indexes
@@ -69,8 +70,9 @@ function adopt(schema) {
       return { name, kind, isBytes, isSingle: !array && !kind.fields, spelling }
     })
     const columns = [...fields].sort((a, b) => rank(a) - rank(b))
+    const id = isRegistry && /^(models|datasets)$/.test(entry.name) ? fullName(entry) : entry.name
     return {
-      name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
+      id, name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
       key: entry.key, indexes, fields, columns, filters: columns.filter((field) => indexed.includes(field.name)),
       title: hasModels ? 'All entries' : entry.name, noun: hasModels ? 'entry' : 'record',
       nouns: hasModels ? 'entries' : 'records', hasModels

@@ -17,6 +17,7 @@
  * @property {number} viewLength
  * @property {number} signedLength
  * @property {Record<string, number>} records
+ * @property {string} [caller] Who has the token.
  * @property {Wait[]} waiting
  * @property {Wait[]} problems
  * @property {Log[]} logs
@@ -119,4 +120,7 @@ function showStatus() {
     if (state.signedLength < state.viewLength) parts.push('the newest changes are not final yet')
   }
   fill($('summary'), parts.join(' · '))
+  const caller = $('gate').hidden && nodeState && nodeState.caller
+  fill($('caller'), ...caller ? ['Signed in as ', foreign(caller)] : [])
+  $('sign-out').hidden = !token
 }
