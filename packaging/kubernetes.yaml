@@ -10,6 +10,8 @@ spec:
   serviceName: hypertools-peers
   # No node gets ready before all have started.
   podManagementPolicy: Parallel
+  # A rollout stops the next pod only when the Service has had time to learn of the last one.
+  minReadySeconds: 10
   selector:
     matchLabels: {app: hypertools}
   template:
@@ -19,8 +21,8 @@ spec:
       automountServiceAccountToken: false
       # These variables would begin with HYPERTOOLS_, like the settings of the tools.
       enableServiceLinks: false
-      # A node gives open calls 30 seconds.
-      terminationGracePeriodSeconds: 45
+      # After the 10 seconds of preStop, a node gives open calls 30 seconds.
+      terminationGracePeriodSeconds: 55
       securityContext:
         runAsNonRoot: true
         runAsUser: 9737
@@ -60,6 +62,10 @@ spec:
             httpGet: {path: "/ready?replicas", port: 8080}
             periodSeconds: 5
             timeoutSeconds: 5
+          lifecycle:
+            # The Service still sends new connections for a moment after a pod is told to stop.
+            preStop:
+              exec: {command: [sleep, "10"]}
           resources:
             requests: {cpu: 250m, memory: 512Mi}
           securityContext:
