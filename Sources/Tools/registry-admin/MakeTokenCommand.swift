@@ -47,6 +47,7 @@ struct MakeTokenCommand: ParsableCommand {
     let output = Output.standard()
     try output.line(token)
     try output.flush()
+    PrefixCheck.warn(of: PrefixCheck.prefixes(of: [right]), at: nil)
   }
 
   /// Refuses a file that the server would not take after another line.

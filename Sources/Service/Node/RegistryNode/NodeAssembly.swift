@@ -68,6 +68,8 @@ package final class NodeAssembly {
     service.isSilent = { [unowned self] in driver.cards.presence(of: $0, now: now()) == .silent }
     service.heardNodes = { [unowned self] in driver.nodes(at: now()) }
     driver.isKnownPeer = { [unowned self] in gate.knows($0) }
+    driver.hasOwnPermission = { $0.callerKeys.contains(where: rights.hasOwnPermission) }
+    service.refusalText = { rights.last.refusal(of: $0, usual: $1) }
     calls.runStep = { [unowned self] in step($0) }
   }
 

@@ -64,7 +64,11 @@ struct CommitHandler {
     guard body["private"] != true || visibility == "private" else {
       throw HubError.bad("private contradicts visibility")
     }
-    if request.isPrivate, body["visibility"] == "public" {
+    if visibility == "private" {
+      request.warn(
+        "private means the whole registry: every member, and everyone with a token or key for it, can read \(HubName.id(of: name)), "
+          + "since a prefix limits only writes")
+    } else if request.isPrivate, body["visibility"] == "public" {
       request.warn("all models of this registry are private")
     }
     struct Exists: Error { let name: String }

@@ -99,7 +99,12 @@ package final class Hub: Sendable {
         let (base, isPrivate) = (access.base(of: head), access.isPrivate())
         try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
       } catch {
-        let response = response(to: error)
+        var response = response(to: error)
+        if response.status == .unauthorized, let text = access.lapse(of: head) {
+          // `X-Error-Message` keeps the words that clients know. They print the body after it, and for `HEAD` the warning.
+          response.body = HubError(401, text).response().body
+          transfer.warn(text)
+        }
         // The node writes its own refusals to the audit log.
         if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
           access.auditLine(refusing: head, with: response.status, names: subjects.names)?

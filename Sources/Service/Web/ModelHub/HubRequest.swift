@@ -83,8 +83,7 @@ struct HubRequest {
     return json
   }
 
-  /// Sets a warning header, which newer Python clients print. They deduplicate by the text before the semicolon.
-  func warn(_ text: String) { transfer.fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".headerValue }
+  func warn(_ text: String) { transfer.warn(text) }
 
   /// Throws 403 if the caller may not write the model. The node checks this too, but only after the upload.
   func checkRight(toWrite name: String) throws {
@@ -137,6 +136,11 @@ struct HubRequest {
   /// The default owner for a new model whose name has no `owner/` part.
   var owner: String { ownerOfToken ?? "models" }
   var ownerOfToken: String? { caller?.grant.owner }
+}
+
+extension HTTPTransfer {
+  /// Sets a warning header, which newer Python clients print. They deduplicate by the text before the semicolon.
+  func warn(_ text: String) { fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".headerValue }
 }
 
 extension Grant {

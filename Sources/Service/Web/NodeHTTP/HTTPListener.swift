@@ -66,6 +66,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
         return .failure(error)
       }
     }.get()
+    if case .tcp(_, let port) = server.address { access.listens(at: UInt16(clamping: port)) }
     if case .unix(let path) = address, let reason = widen(path) {
       waiting { await server.drain(timeoutMilliseconds: 0) }
       throw .listenFailed(address, reason: reason)

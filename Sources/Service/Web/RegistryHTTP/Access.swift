@@ -3,6 +3,7 @@ package import HTTP
 import JSON
 import RegistryCalls
 package import RegistryNode
+import Synchronization
 
 /// Decides what a request may do. Writing always needs a token, and reading does unless the server is open.
 ///
@@ -26,6 +27,9 @@ public struct Access: Sendable {
     package let text: String
   }
 
+  /// The system may choose the port after the copies of an ``Access`` are made.
+  private final class Port: Sendable { let number = Atomic<UInt16>(0) }
+
   /// Give the present tokens, and whether reading needs one, whatever the server's options say.
   package var permits: @Sendable () -> PermissionTable = { PermissionTable() }
   package var isPrivate: @Sendable () -> Bool = { false }
@@ -34,6 +38,7 @@ public struct Access: Sendable {
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
+  private let port = Port()
 
   /// - Parameters:
   ///   - isOpen: whether reading a public registry needs no token.
@@ -43,6 +48,8 @@ public struct Access: Sendable {
   }
 
   package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
+
+  package func listens(at number: UInt16) { port.number.store(number, ordering: .relaxed) }
 
   /// The right of a request, which includes the one that it needs.
   func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
@@ -86,14 +93,36 @@ public struct Access: Sendable {
   /// The server's own path for that of a request.
   package func ownPath(_ path: String) -> String { address?.inner(path) ?? path }
 
-  /// The address under which a client knows the server. Only the operator can tell that a proxy has another name.
+  /// The address under which a client knows the server. Clients send their tokens there, so with a public address that
+  /// has TLS, only a request that has clearly not come through the proxy gets one without.
   package func base(of request: HTTPRequest) -> String {
     let host = request.fields["Host"]
-    guard let address, host == nil || host.flatMap({ Origin(authority: $0) })?.host == address.origin.host else {
-      // A client must not be sent from TLS to plain HTTP with its token.
-      return (request.fields["X-Forwarded-Proto"] == "https" ? "https://" : "http://") + (host ?? "localhost")
-    }
-    return address.text
+    let hasTLS = request.fields["X-Forwarded-Proto"]?.lowercased().hasPrefix("https") == true
+    let asked = (hasTLS ? "https://" : "http://") + (host ?? "localhost")
+    guard let address else { return asked }
+    let place = host.flatMap { Origin(authority: $0) }
+    if host == nil || place?.host == address.origin.host { return address.text }
+    guard address.origin.isSecure else { return asked }
+    guard let place else { return address.text }
+    // A proxy that does not pass on `Host` names the node's own port. A tunnel ends at any port of the client's machine.
+    let isOwn = place.port == port.number.load(ordering: .relaxed)
+    if hasTLS { return isOwn ? address.text : asked + address.path }
+    let isTunnel = place.isLocal && ![80, 443, address.origin.port].contains(place.port)
+    let isProxied =
+      ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"]
+      .contains { request.fields[$0] != nil } || ownPath(request.target) != request.target
+    return !isProxied && (isOwn && place.port != 80 || isTunnel) ? asked : address.text
+  }
+
+  /// Why the token of a request does not work, if it has expired or is suspended.
+  package func lapse(of request: HTTPRequest) -> String? {
+    request.fields.values("Authorization").lazy.compactMap { value -> String? in
+      let words = value.split(separator: " ").map(String.init)
+      guard words.count == 2, let token = words[0].lowercased() == "basic" ? Self.password(words[1]) : words[1] else {
+        return nil
+      }
+      return permits().lapse(ofToken: token)
+    }.first
   }
 
   private func admit(
@@ -106,10 +135,11 @@ public struct Access: Sendable {
       }
       return caller
     }
-    guard isOpen else { throw unauthorized("this needs a token: Authorization: Bearer TOKEN") }
+    guard isOpen else { throw unauthorized(lapse(of: request) ?? "this needs a token: Authorization: Bearer TOKEN") }
     if checksHost, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
-      throw unauthorized("this needs a token with the permission \(name): Authorization: Bearer TOKEN")
+      throw unauthorized(
+        lapse(of: request) ?? "this needs a token with the permission \(name): Authorization: Bearer TOKEN")
     }
     return nil
   }
@@ -121,7 +151,9 @@ public struct Access: Sendable {
       let words = value.split(separator: " ").map(String.init)
       switch words.first?.lowercased() ?? "" {
       case "bearer" where words.count == 2:
-        guard let caller = bearer(of: words[1]) else { throw unauthorized("the server does not know this token") }
+        guard let caller = bearer(of: words[1]) else {
+          throw unauthorized(lapse(of: request) ?? "the server does not know this token")
+        }
         return caller
       case "basic" where words.count == 2: found = found ?? Self.password(words[1]).flatMap { bearer(of: $0) }
       case let scheme where scheme == "bearer" || words.count == 1:

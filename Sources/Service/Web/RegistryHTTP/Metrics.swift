@@ -96,6 +96,9 @@ enum Metrics {
     if let age = status.clusterBackup?.age {
       metrics.add("cluster_backup_age_seconds", "Age of the last good snapshot of any member.", age / 1_000)
     }
+    metrics.add(
+      "grant_expiry_time_seconds", "When the next grant of a name expires, or when its last one has.",
+      status.grantExpiries.map { ([("name", $0.name)], $0.time / 1_000) })
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }
 }

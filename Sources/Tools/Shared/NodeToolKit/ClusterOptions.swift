@@ -38,10 +38,18 @@ package struct ClusterOptions: ParsableArguments {
     }
   }
 
-  /// Reads the secret. Nil without these options.
+  /// Checks the secret, which the node then reads again and again. Nil without these options.
   package func read() throws(ToolError) -> NamedCluster? {
     guard let secretFile else { return nil }
-    return NamedCluster(addresses: try addresses(), secret: try Self.secret(in: secretFile))
+    let addresses = try addresses()
+    _ = try Self.secret(in: secretFile)
+    // Tools in other folders print the path.
+    let folder = secretFile.hasPrefix("/") ? nil : getcwd(nil, 0)
+    defer { free(folder) }
+    let secret = ClusterSecret(path: (folder.map { String(cString: $0) + "/" } ?? "") + secretFile) {
+      Result { () throws(ToolError) in try Self.secret(in: secretFile) }.mapError { ClusterSecret.Problem($0.message) }
+    }
+    return NamedCluster(addresses: addresses, secret: secret)
   }
 
   private func addresses() throws(ToolError) -> [TransportAddress] {

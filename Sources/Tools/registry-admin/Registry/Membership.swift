@@ -41,7 +41,7 @@ struct Membership {
     var live = LiveStatus.ask(directory: directory).status
     try location.catchUp(live, isForced: isForced)
     if try dependsOnPresence(live) { live = LiveStatus.listen(directory: directory) }
-    guard !isDryRun else { return try report(store.read { try submit(RegistryNode(store), live) }, nil) }
+    guard !isDryRun else { return try report(store.read { try submit(RegistryNode(store), live) }, nil, live) }
     // One transaction from the checks to the commit, so that no other process changes the members in between.
     let (node, plan) = try store.write {
       let node = try RegistryNode.forTool(store)
@@ -49,7 +49,7 @@ struct Membership {
     }
     let verdict: Verdict? =
       try plan.isNeeded ? .await(node, length: node.base.local?.length ?? 0, directory: directory) : nil
-    try report(plan, verdict)
+    try report(plan, verdict, live)
     // An only indexer makes the change final at once, and has told nobody.
     if change != .remove, verdict?.isFinal == true, !options.json, !startsNode,
       NodeLock.holder(directory: directory) == nil
@@ -92,16 +92,19 @@ struct Membership {
   // MARK: Output
 
   /// - Parameter verdict: nil when nothing was appended.
-  private func report(_ plan: Plan, _ verdict: Verdict?) throws {
+  private func report(_ plan: Plan, _ verdict: Verdict?, _ live: LiveStatus?) throws {
     let output = Output.standard()
     let key = plan.nodes.beside(options.text(plan.key))
     let words = words(plan, key)
+    let access = try change == .remove ? RemainingAccess(of: plan.key, in: location, live) : nil
     if options.json {
-      try output.line([
-        "key": .string(options.text(plan.key)), "name": plan.nodes.name(plan.key).map { .string($0) } ?? .null,
-        "operation": .string(change.rawValue), "appended": .bool(verdict != nil),
-        "final": verdict.map { .bool($0.isFinal) } ?? .null, "dryRun": .bool(isDryRun),
+      var object = JSONObject([
+        ("key", .string(options.text(plan.key))), ("name", plan.nodes.name(plan.key).map { .string($0) } ?? .null),
+        ("operation", .string(change.rawValue)), ("appended", .bool(verdict != nil)),
+        ("final", verdict.map { .bool($0.isFinal) } ?? .null), ("dryRun", .bool(isDryRun)),
       ])
+      object["remainingAccess"] = access?.json
+      try output.line(.object(object))
     } else if !plan.isNeeded {
       try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")")
     } else if let verdict {
@@ -123,6 +126,7 @@ struct Membership {
         "it was withdrawn before it wrote anything; if it writes all the same, it becomes an indexer, and you must remove "
           + "it again")
     }
+    access?.warn(plan.nodes)
   }
 
   private func words(_ plan: Plan, _ key: String) -> (deed: String, noun: String, done: String) {

@@ -24,6 +24,7 @@ extension NodeReport {
     table.add("system key", options.text(keys.system))
     table.add("RPC server public key", keys.serverText(options))
     table.add("readers", status.isPrivate ? "members and named keys and tokens: it is private" : "all who reach a node")
+    for expiry in status.grantExpiries where expiry.isNear { table.add("expiry", expiry.text) }
     if let own = schema.own { table.add("schema", own.title) }
     if schema.definition == nil {
       table.add("schema", "not known yet")

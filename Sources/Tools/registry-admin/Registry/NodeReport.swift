@@ -115,6 +115,7 @@ struct NodeReport {
     object["scrub"] = status.live?.scrub?.json ?? .null
     object["backup"] = status.live?.backup?.json ?? .null
     object["conflicts"] = status.conflicts.json
+    object["grantExpiries"] = .array(status.grantExpiries.map(\.json))
     object["clusterBackup"] = status.clusterBackup?.json ?? .null
     object["compaction"] = status.live?.compaction?.json ?? .null
     object["schema"] = schema.json

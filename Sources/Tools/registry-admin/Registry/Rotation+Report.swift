@@ -4,7 +4,7 @@ import ToolKit
 
 extension RotateCommand {
   /// - Parameter verdict: nil when nothing was appended.
-  func report(_ plan: Plan, _ verdict: Verdict?) throws {
+  func report(_ plan: Plan, _ verdict: Verdict?, _ access: RemainingAccess) throws {
     let output = Output.standard()
     if options.json {
       let names = [plan.lost, plan.new].map { plan.evidence.nodes.name($0).map { JSON.string($0) } ?? .null }
@@ -14,6 +14,7 @@ extension RotateCommand {
         "final": plan.isDone ? .bool(plan.isFinal) : verdict.map { .bool($0.isFinal) } ?? .null,
         "dryRun": .bool(isDryRun),
         "safe": .bool(plan.refusal == nil), "quorum": .array(plan.stages.map { $0.object(options) }),
+        "remainingAccess": access.json,
       ])
       return try output.flush()
     }

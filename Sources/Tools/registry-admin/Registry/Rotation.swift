@@ -52,8 +52,10 @@ extension RotateCommand {
           node, length: node.base.local?.length ?? 0, directory: directory, isPossible: plan.stages[0].isReached)
       }
     }
-    try report(plan, verdict)
+    let access = try RemainingAccess(of: plan.lost, in: location, live)
+    try report(plan, verdict, access)
     if let refusal = plan.refusal, !isForced { throw refusal }
+    defer { access.warn(plan.evidence.nodes) }
     if plan.endsBackups { plan.evidence.nodes.warnOfEndingBackups(with: plan.lost, options) }
     guard !plan.isDone else { return }
     let open = plan.stages.filter { $0.phase == .during || $0.phase == .before && verdict?.isFinal == false }

@@ -91,6 +91,7 @@ struct GrantCommand: AuditedCommand {
       "granted \(grant.rights.joined(separator: ", ")) to \(name)"
         + (grant.expiry == nil ? "" : " until \(grant.expiryText)")
         + (key == nil ? "; the token is not shown again" : ""))
+    change.warn(ofPrefixes: PrefixCheck.prefixes(of: grant.rights))
     for old in replaced {
       Messages.note(
         "this replaces the key's grant of \(old.rights.joined(separator: ", ")) "

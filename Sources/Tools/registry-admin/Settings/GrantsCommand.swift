@@ -46,6 +46,7 @@ struct GrantsCommand: AuditedCommand {
     }
     if !change.options.json, !rows.isEmpty { try table.write(to: output) }
     try output.flush()
+    change.warn(ofPrefixes: PrefixCheck.prefixes(of: rows.flatMap(\.1.rights)))
     if rows.isEmpty { Messages.note("the cluster has no grants; each node's options and files are not listed") }
     if rows.contains(where: { $0.2 == .suspended }) { Messages.hint(Self.resumingHint) }
   }
@@ -64,7 +65,7 @@ struct GrantsCommand: AuditedCommand {
 }
 
 extension ClusterGrant {
-  var expiryText: String { expiry.map { timeText(milliseconds: $0).dropLast(5) + "Z" } ?? "never" }
+  var expiryText: String { expiry.map { Self.text(ofExpiry: $0) } ?? "never" }
 
   func object(of name: String, _ options: OutputOptions) -> JSONObject {
     JSONObject([

@@ -66,6 +66,7 @@ struct RetentionCommand: AuditedCommand {
         setting, rules, try Self.plan(rules, VersionTable(node.records.bee)), try FeatureGate(node).doubtAboutAll()
       )
     }
+    change.warn(ofPrefixes: rules.map(\.prefix.text))
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {
       if let time = plan.filter({ !$0.value.joined().isEmpty }).keys.map(\.trashMilliseconds).min() {

@@ -42,7 +42,9 @@ final class CommandService: ExtraMethods, @unchecked Sendable {
 
   /// Nobody knows what a command changes, so it needs the right to write all names.
   func refusal(ofCommand method: String, for caller: Fixed32, isLocal: Bool) -> String? {
-    let text = rights.current.rights.grant(of: caller, isLocal: isLocal).refusal(toWrite: nil)
+    let table = rights.current
+    let text = table.rights.grant(of: caller, isLocal: isLocal).refusal(toWrite: nil)
+      .map { table.refusal(of: caller, usual: $0) }
     book.log?.add(caller, method, result: text == nil ? "STARTED" : FailureCode.notAuthorized.rawValue)
     book.log?.flush()
     return text

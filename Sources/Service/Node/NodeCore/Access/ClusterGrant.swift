@@ -1,4 +1,5 @@
 import Autobase
+import Basics
 package import ByteCoding
 import Hyperbee
 import HypercoreCrypto
@@ -27,12 +28,21 @@ package struct ClusterGrant: Hashable {
 
   package func hasExpired(at time: UInt64) -> Bool { expiry ?? .max <= time }
 
+  package static func text(ofExpiry time: UInt64) -> String { timeText(milliseconds: time).dropLast(5) + "Z" }
+
+  var holder: RightsLine.Holder { isOfToken ? .token(hash: credential) : .key(credential) }
+
+  /// What to tell the holder if the grant is not in force at this time.
+  func lapse(at time: UInt64) -> String? {
+    let subject = isOfToken ? "this token" : "the grant of this key"
+    if let expiry, hasExpired(at: time) { return "\(subject) expired at \(Self.text(ofExpiry: expiry))" }
+    return isSuspended ? "\(subject) is suspended since a restore, until an operator resumes the grants" : nil
+  }
+
   /// The lines of a permissions file that would have the same effect at this time.
   func lines(named name: String, at time: UInt64) -> [RightsLine] {
-    guard !isSuspended, !hasExpired(at: time) else { return [] }
-    return rights.compactMap { RightsLine.grant($0, name) }.map {
-      RightsLine($0, to: isOfToken ? .token(hash: credential) : .key(credential))
-    }
+    guard lapse(at: time) == nil else { return [] }
+    return rights.compactMap { RightsLine.grant($0, name) }.map { RightsLine($0, to: holder) }
   }
 }
 
@@ -84,6 +94,16 @@ extension SettingTable {
 extension SettingTable.Setting {
   package var holderName: String { String(decoding: name.dropFirst(SettingTable.holderPrefix.count), as: UTF8.self) }
   package var grants: [ClusterGrant] { items() }
+}
+
+extension SettingOperation {
+  /// The grants that the operation gives to a name.
+  var grants: [ClusterGrant] {
+    guard action == .set, name.starts(with: SettingTable.holderPrefix.utf8) else { return [] }
+    let bytes = value
+    var reader = Reader(bytes.span.bytes)
+    return (try? reader.array(minimumSize: 1)) ?? []
+  }
 }
 
 extension RegistryNode {

@@ -29,7 +29,8 @@ package struct GrantFollower {
         let ends = holders.flatMap(\.grants).compactMap(\.expiry)
         validTimes = (ends.filter { $0 <= time }.max() ?? 0)..<(ends.filter { $0 > time }.min() ?? .max)
         let lines = holders.flatMap { holder in holder.grants.flatMap { $0.lines(named: holder.holderName, at: time) } }
-        rights.setGranted(lines, isRestricted: isRestricted)
+        let lapses = holders.flatMap(\.grants).compactMap { grant in grant.lapse(at: time).map { (grant.holder, $0) } }
+        rights.setGranted(lines, lapses: Dictionary(lapses) { first, _ in first }, isRestricted: isRestricted)
       }
     }
     try node.base.reading {

@@ -1,4 +1,4 @@
-import ByteCoding
+package import ByteCoding
 package import HypercoreCrypto
 package import RegistryCalls
 
@@ -17,10 +17,16 @@ package struct PermissionTable: Sendable {
   package private(set) var rights: RegistryRights
   /// The token holders, by a keyed hash of the token, so that the duration of a lookup reveals nothing about a token.
   private var bearers: [Fixed32: Bearer] = [:]
+  /// Why a grant is not in force, by the caller key or by the same hash of the token.
+  private var lapses: [RightsLine.Holder: String] = [:]
   private static let secret = Fixed32.random().bytes
 
-  package init(_ rights: RegistryRights = RegistryRights(unnamedWriters: .none), _ lines: [RightsLine] = []) {
+  package init(
+    _ rights: RegistryRights = RegistryRights(unnamedWriters: .none), _ lines: [RightsLine] = [],
+    lapses: [RightsLine.Holder: String] = [:]
+  ) {
     self.rights = rights
+    for (holder, text) in lapses { self.lapses[Self.keyed(holder)] = text }
     for line in lines {
       switch line.holder {
       case .key(let key): self.rights.add(line.grant, for: key)
@@ -35,6 +41,18 @@ package struct PermissionTable: Sendable {
   }
 
   private static func seed(_ hash: Fixed32) -> Fixed32 { Blake2b.hash(hash.bytes, key: secret) }
+
+  private static func keyed(_ holder: RightsLine.Holder) -> RightsLine.Holder {
+    if case .token(let hash) = holder { .token(hash: seed(hash)) } else { holder }
+  }
+
+  /// Whether the grant of a token has expired or is suspended, in words for its holder; nil if neither.
+  package func lapse(ofToken token: String) -> String? { lapses[Self.keyed(RightsLine.Holder(token: token))] }
+
+  /// The text with which to refuse a caller: `usual`, unless its grant has expired or is suspended.
+  package func refusal(of key: Fixed32, usual: String) -> String {
+    lapses[.key(key)].map { "Not authorized: \($0)" } ?? usual
+  }
 
   package func bearer(of token: String) -> Bearer? {
     var bearer = bearers[Self.seed(RightsLine.hash(ofToken: token))]

@@ -17,9 +17,10 @@ package final class Rights: Sendable {
     var fixed: RegistryRights
     var sources: [any RightsSource]
     var granted: [RightsLine] = []
+    var lapses: [RightsLine.Holder: String] = [:]
     var table = PermissionTable()
 
-    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines) + granted) }
+    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines) + granted, lapses: lapses) }
   }
 
   private let state: Mutex<State>
@@ -41,11 +42,13 @@ package final class Rights: Sendable {
 
   /// Replaces the cluster's grants.
   ///
-  /// - Parameter isRestricted: whether callers on this machine need a permission to write from now on.
-  func setGranted(_ lines: [RightsLine], isRestricted: Bool) {
+  /// - Parameters:
+  ///   - lapses: why the grants of other holders are not in force.
+  ///   - isRestricted: whether callers on this machine need a permission to write from now on.
+  func setGranted(_ lines: [RightsLine], lapses: [RightsLine.Holder: String], isRestricted: Bool) {
     state.withLock {
       if isRestricted, $0.fixed.unnamedWriters == .onThisMachine { $0.fixed.unnamedWriters = .none }
-      $0.granted = lines
+      ($0.granted, $0.lapses) = (lines, lapses)
       $0.update()
     }
     changes.add(1, ordering: .releasing)
@@ -63,6 +66,14 @@ package final class Rights: Sendable {
 
   /// The permissions as last loaded, without checking the sources.
   package var last: PermissionTable { state.withLock(\.table) }
+
+  /// Whether the server's own options or files give a key a permission, whatever the grants say.
+  package func hasOwnPermission(_ key: Fixed32) -> Bool {
+    state.withLock { state in
+      state.fixed.names(key) || state.fixed.unnamedWriters == .all && !isPrivate
+        || state.sources.contains { $0.lines.contains { $0.holder == .key(key) } }
+    }
+  }
 
   /// Whether reading needs a permission, too.
   package var isPrivate: Bool { privacy.load(ordering: .relaxed) }

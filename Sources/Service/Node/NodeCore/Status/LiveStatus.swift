@@ -135,6 +135,11 @@ public struct LiveStatus: Sendable {
   package var programProblem: String?
   /// What a node with `--cluster` waits for while it is not a full member.
   package var joining: String?
+  /// The file of `--cluster-secret`, and what is wrong with it or with those of the other members.
+  package var secretFile: String?
+  package var secretWaits: [NodeWait] = []
+  /// The writers to whose nodes this node's own options or files give a permission.
+  package var permittedWriters: [Fixed32] = []
   /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.
   package var copies: ReplicaStatus?
   /// By member, the versions that it has and no other member that is up, in words; nil until the node has read all versions.

@@ -56,6 +56,7 @@ extension NodeStatus {
     }
     object["clusterBackup"] = clusterBackup?.json
     object["conflicts"] = conflicts.json
+    object["grantExpiries"] = .array(grantExpiries.map(\.json))
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
@@ -98,6 +99,8 @@ extension LiveStatus {
     (copies, scrub) = (ReplicaStatus(json["copies"]), json["scrub"].map { ScrubReport($0) })
     func wait(_ json: JSON) -> NodeWait? { json["reason"]?.string.map { NodeWait($0, json["text"]?.string ?? "") } }
     (search, isolations) = (json["search"].flatMap(wait), list("isolated", wait) ?? [])
+    (secretFile, secretWaits) = (json["secretFile"]?.string, list("secretWaits", wait) ?? [])
+    permittedWriters = list("permittedWriters") { Fixed32($0) } ?? []
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
     func table<T>(_ name: String, _ read: (JSON) -> T?) -> [Fixed32: T]? {
@@ -117,6 +120,9 @@ extension LiveStatus {
     object["exhaustedLogs"] = table(exhaustedLogs.map { ($0, .integer(Int64(clamping: $1))) })
     object["plainPeers"] = table(plainPeers.map { ($0.server, .bool($0.isKnown)) })
     object["awaitsReplicas"] = .bool(awaitsReplicas)
+    object["secretFile"] = secretFile.map { .string($0) }
+    object["secretWaits"] = .array(secretWaits.map { $0.json { KeyIdentifier.encode($0) } })
+    object["permittedWriters"] = .array(permittedWriters.map { .string(KeyIdentifier.encode($0)) })
   }
 }
 

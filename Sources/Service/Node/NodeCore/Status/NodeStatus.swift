@@ -24,6 +24,8 @@ public struct NodeStatus: Sendable {
   package let isPrivate: Bool
   package private(set) var clusterBackup: ClusterBackupStatus?
   package let conflicts: ConflictCounts
+  /// Empty while the blocks with the grants are missing.
+  package let grantExpiries: [GrantExpiry]
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -42,6 +44,8 @@ public struct NodeStatus: Sendable {
     logs = try Log.all(node, base, live)
     (self.live, isPrivate) = (live, try node.privacy().isPrivate)
     conflicts = node.directory.map { ConflictCounts(in: $0) } ?? ConflictCounts()
+    let now = live?.clock ?? node.store.context.clock()
+    grantExpiries = (try? node.base.reading { try GrantExpiry.all(in: node.settings(), at: now) }) ?? []
     do { members = try node.base.members() } catch is LogError {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
@@ -76,7 +80,7 @@ public struct NodeStatus: Sendable {
     // A node with `--backup` reports its own job, which knows the cause.
     let backup = if let job = live?.backup { job.wait(.backup) } else { clusterBackup?.wait }
     waits += [backup, live?.compaction?.wait(.compaction)].compactMap(\.self)
-    waits += try doubtWaits(node, name)
+    waits += try doubtWaits(node, name) + (live?.secretWaits ?? [])
     memberProblems = MemberLiveness(self).problems(name).map(\.asSentence)
   }
 

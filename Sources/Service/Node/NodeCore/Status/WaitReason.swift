@@ -16,6 +16,7 @@ extension NodeStatus {
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
     case otherCluster = "other-cluster"
+    case clusterSecret = "cluster-secret"
     case clone, clock, indirect
     case notAdmitted = "not-admitted"
     case openMember = "open-member"
@@ -49,7 +50,7 @@ extension NodeStatus {
         .backup, .compaction, .clock, .cannotVote:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed:
+        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed, .clusterSecret:
         .harmless
       }
     }

@@ -38,22 +38,14 @@ package final class ClusterFormation: RPCService {
           try await .start(on: loop, addresses: addresses, keyPair: keyPair, service: self, logger: reporter.logger))
       } catch { return .failure(error) }
     }
-    let (server, pool) = (try started.get(), cluster.connections(on: loop))
-    defer {
-      pool.close()
-      waiting { await server.drain(timeoutMilliseconds: 0) }
-    }
+    let server = try started.get()
+    defer { waiting { await server.drain(timeoutMilliseconds: 0) } }
     var reportTimes: [String: UInt64] = [:]
     var (backoff, generator) = (
       Backoff(firstMilliseconds: 200, limitMilliseconds: 2_000), SystemRandomNumberGenerator()
     )
     while true {
-      let probes = pool.perform { [cluster] in cluster.addresses.map { cluster.probe($0, from: nil, pool) } }
-      let findings = pool.wait { () -> [NamedCluster.Finding]? in
-        let found = probes.compactMap { $0() }
-        return found.count == probes.count ? found : nil
-      }
-      switch step(Array(zip(cluster.addresses, findings))) {
+      switch probeAll(on: loop) {
       case .create: return nil
       case .join(let invitation): return invitation
       case .wait(let reasons):
@@ -64,6 +56,20 @@ package final class ClusterFormation: RPCService {
       }
       usleep(UInt32(TimeScale.scaled(backoff.fail(using: &generator))) * 1_000)
     }
+  }
+
+  private func probeAll(on loop: TransportLoop) -> Step {
+    let pool: ConnectionPool
+    do { pool = cluster.connections(with: try cluster.secret.reload().get(), on: loop) } catch {
+      return .wait([error.text])
+    }
+    defer { pool.close() }
+    let probes = pool.perform { [cluster] in cluster.addresses.map { cluster.probe($0, from: nil, pool) } }
+    let findings = pool.wait { () -> [NamedCluster.Finding]? in
+      let found = probes.compactMap { $0() }
+      return found.count == probes.count ? found : nil
+    }
+    return step(Array(zip(cluster.addresses, findings)))
   }
 
   package func respond(to calls: [RPCCall]) -> [RPCOutcome] {

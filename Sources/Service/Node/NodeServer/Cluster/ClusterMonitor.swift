@@ -31,12 +31,12 @@ final class ClusterMonitor: @unchecked Sendable {
     var problem = ""
   }
 
-  private static let addressKey = "hypertools/cluster-address"
   private static let tickMilliseconds: (busy: UInt64, idle: UInt64) = (50, TimeScale.scaled(1_000))
   /// How long each indexer leaves a new node to the one before it, so that usually only one appends the change.
   private static let turnMilliseconds: UInt64 = TimeScale.scaled(2_000)
   /// Longer than name servers usually keep an outdated answer.
   private static let patienceMilliseconds: UInt64 = TimeScale.scaled(60_000)
+  private static let otherSecretText = "has another --cluster-secret, or none"
   private static let foreignText =
     "belongs to another cluster; empty the stores of the wrong one, and its nodes join the other"
 
@@ -50,22 +50,28 @@ final class ClusterMonitor: @unchecked Sendable {
   private var searchDeadline: UInt64?
   private unowned let host: NodeHost
   private let reporter: Reporter
-  private let pool: ConnectionPool
+  private let loop: TransportLoop
+  /// The last valid secret, and the connections that prove it.
+  private var proving: (keys: ClusterSecret.Keys, pool: ConnectionPool)?
+  /// Why the file of the secret cannot be used now.
+  private var secretProblem: ClusterSecret.Problem?
+  /// The server keys that the gate admits only because they have proved that secret.
+  private var vouched: Set<Fixed32> = []
   private var targets: [TransportAddress: Target]
   private var alarm: Alarm?
 
   init(_ cluster: NamedCluster, _ host: NodeHost, _ reporter: Reporter, on loop: TransportLoop) {
-    (self.cluster, self.host, self.reporter, pool) = (cluster, host, reporter, cluster.connections(on: loop))
+    (self.cluster, self.host, self.reporter, self.loop) = (cluster, host, reporter, loop)
     targets = Dictionary(uniqueKeysWithValues: cluster.addresses.map { ($0, Target()) })
-    let stored = try? host.node.base.local?.userData(Self.addressKey)
-    advertised = cluster.addresses.map { "\($0)" }.first { Array($0.utf8) == stored }
+    let stored = host.node.clusterAddress
+    advertised = cluster.addresses.map { "\($0)" }.first { $0 == stored }
     alarm = Alarm(on: loop) { [weak self] in self?.tick(at: $0) }
   }
 
   /// Call it once the node listens.
   func start() {
-    searchDeadline = pool.loop.now + Self.patienceMilliseconds
-    tick(at: pool.loop.now)
+    searchDeadline = loop.now + Self.patienceMilliseconds
+    tick(at: loop.now)
   }
 
   /// What the node waits for until it is a full member. It is not ready meanwhile, so that a rollout stops at it.
@@ -95,6 +101,16 @@ final class ClusterMonitor: @unchecked Sendable {
       .map { NodeWait(.otherCluster, $0) }
   }
 
+  /// A member with an old secret would still admit whoever has that.
+  var secretWaits: [NodeWait] {
+    guard secretProblem == nil else {
+      return [NodeWait(.clusterSecret, "a valid file of --cluster-secret, and adds no node until then; see its log")]
+    }
+    let members = Set(host.gate.roster.cards.compactMap(\.contact?.addresses.first))
+    return targets.filter { $1.problem == Self.otherSecretText }.map { "\($0.key)" }.filter(members.contains).sorted()
+      .map { NodeWait(.clusterSecret, "the member at \($0) to get the same --cluster-secret; it has another, or none") }
+  }
+
   func answer(_ call: RPCCall) -> RPCOutcome {
     do {
       var database = try ownDatabase()
@@ -103,13 +119,13 @@ final class ClusterMonitor: @unchecked Sendable {
         let address = TransportAddress(text), targets.count < 256
       {
         // What a probe found before this caller started says nothing about it.
-        if targets[address]?.expiry ?? 0 <= pool.loop.now {
+        if targets[address]?.expiry ?? 0 <= loop.now {
           targets[address]?.refusal = ""
           targets[address]?.failureCount = 0
         }
         targets[address, default: Target()].hasCalled = true
-        targets[address]?.expiry = pool.loop.now + Self.patienceMilliseconds
-        alarm?.set(pool.loop.now)
+        targets[address]?.expiry = loop.now + Self.patienceMilliseconds
+        alarm?.set(loop.now)
         database.refusal = targets[address]?.refusal ?? ""
       }
       return cluster.answer(as: host.keyPair.publicKey, database: database)
@@ -125,7 +141,7 @@ final class ClusterMonitor: @unchecked Sendable {
       let isBusy = targets.values.contains { $0.probe != nil }
       alarm?.set(now + (isBusy ? Self.tickMilliseconds.busy : Self.tickMilliseconds.idle))
     }
-    guard let mine = try? ownDatabase() else { return }
+    guard let pool = followSecret(), let mine = try? ownDatabase() else { return }
     if own == nil, now >= searchDeadline ?? .max {
       searchDeadline = nil
       reporter.notice(NamedCluster.notListedText, event: "cluster")
@@ -161,6 +177,36 @@ final class ClusterMonitor: @unchecked Sendable {
     }
   }
 
+  /// Rereads the secret. What was proved with an earlier one counts no more, but members need no secret to stay.
+  ///
+  /// - Returns: nil while there is no valid secret.
+  private func followSecret() -> ConnectionPool? {
+    func forgetProbes() {
+      for (address, old) in targets { targets[address] = Target(expiry: old.expiry, problem: old.problem) }
+    }
+    switch cluster.secret.reload() {
+    case .failure(let problem):
+      guard exchange(&secretProblem, with: problem) != problem else { return nil }
+      forgetProbes()
+      reporter.notice("\(problem.text); I add no node until that is mended", event: "cluster")
+      return nil
+    case .success(let keys):
+      let hadProblem = secretProblem.take() != nil
+      guard keys != proving?.keys else {
+        if hadProblem { reporter.notice("the cluster secret is back", event: "cluster") }
+        return proving?.pool
+      }
+      if proving != nil {
+        forgetProbes()
+        host.gate.vouched.subtract(exchange(&vouched, with: []))
+        host.gate.review()
+        reporter.notice("I use the changed cluster secret", event: "cluster")
+      }
+      proving = (keys, cluster.connections(with: keys, on: loop))
+      return proving?.pool
+    }
+  }
+
   /// Whether another probe would tell nothing: the address leads to this node, or to one whose heartbeats arrive.
   private func isSettled(_ target: Target, _ mine: ProbeReply.Database, now: UInt64) -> Bool {
     guard let reply = target.reply, let theirs = reply.database else { return false }
@@ -177,14 +223,14 @@ final class ClusterMonitor: @unchecked Sendable {
   )
     -> String
   {
-    if finding == .otherSecret { return "has another --cluster-secret, or none" }
+    if finding == .otherSecret { return Self.otherSecretText }
     guard let reply = finding.reply, let theirs = reply.database else { return "" }
     if reply.process == cluster.process {
       if let own, own != address { return "leads to this node, and so does \(own)" }
       own = address
       guard exchange(&advertised, with: "\(address)") != advertised else { return "" }
       onAdvertise("\(address)")
-      try? host.node.store.write { try host.node.base.local?.setUserData(Self.addressKey, Array("\(address)".utf8)) }
+      try? host.node.keep(clusterAddress: "\(address)")
       return ""
     }
     if theirs.isForeign(to: mine) { return Self.foreignText }
@@ -192,7 +238,10 @@ final class ClusterMonitor: @unchecked Sendable {
     guard theirs.role != .other, server != host.keyPair.publicKey, !host.gate.roster.removed.contains(server) else {
       return ""
     }
-    if host.gate.vouched.insert(server).inserted { host.gate.review() }
+    if host.gate.vouched.insert(server).inserted {
+      vouched.insert(server)
+      host.gate.review()
+    }
     host.peers?.found(server, at: [address])
     return theirs.refusal.isEmpty || mine.role != .new ? "" : "cannot add this node yet: \(theirs.refusal)"
   }

@@ -25,15 +25,13 @@ package struct NamedCluster: Sendable {
 
   /// Sorted, so that all nodes agree on the first.
   package let addresses: [TransportAddress]
-  private let caller: KeyPair
-  private let replyKey: Fixed32
+  let secret: ClusterSecret
   /// A random number, by which this process recognizes its own replies.
   let process = Fixed32.random()
 
-  package init(addresses: [TransportAddress], secret: [UInt8]) {
-    func derive(_ index: UInt8) -> Fixed32 { Blake2b.hash(secret, key: namespace("hypertools/cluster", index).bytes) }
+  package init(addresses: [TransportAddress], secret: ClusterSecret) {
     self.addresses = Set(addresses).sorted { "\($0)" < "\($1)" }
-    (caller, replyKey) = (KeyPair(seed: derive(0)), derive(1))
+    self.secret = secret
   }
 
   /// The addresses in the form in which nodes compare them.
@@ -47,22 +45,28 @@ package struct NamedCluster: Sendable {
 
   // MARK: Answering
 
-  func isCaller(_ peer: Peer) -> Bool { peer.publicKey == caller.publicKey }
-  func isProbe(_ call: RPCCall) -> Bool { isCaller(call.peer) && call.request.method == Self.method }
+  func isCaller(_ peer: Peer) -> Bool { peer.publicKey == secret.keys?.callerKey }
+
+  /// Whether a call is a probe with the secret that the file has now.
+  func isProbe(_ call: RPCCall) -> Bool {
+    guard call.request.method == Self.method else { return false }
+    secret.reload()
+    return isCaller(call.peer)
+  }
 
   func answer(as server: Fixed32, database: ProbeReply.Database?) -> RPCOutcome {
     let body = ProbeReply(process: process, list: list, database: database).encoded()
-    return .value(proof(of: body, from: server).bytes + body)
+    return proof(of: body, from: server).map { .value($0.bytes + body) } ?? .failure(.unknownMethod(Self.method))
   }
 
-  private func proof(of body: [UInt8], from server: Fixed32) -> Fixed32 {
-    Blake2b.hash([server.bytes, body], key: replyKey.bytes)
+  private func proof(of body: [UInt8], from server: Fixed32) -> Fixed32? {
+    secret.keys.map { Blake2b.hash([server.bytes, body], key: $0.reply.bytes) }
   }
 
   // MARK: Asking
 
-  func connections(on loop: TransportLoop) -> ConnectionPool {
-    ConnectionPool(as: caller, timeoutMilliseconds: Self.timeoutMilliseconds, on: loop)
+  func connections(with keys: ClusterSecret.Keys, on loop: TransportLoop) -> ConnectionPool {
+    ConnectionPool(as: KeyPair(seed: keys.callerSeed), timeoutMilliseconds: Self.timeoutMilliseconds, on: loop)
   }
 
   /// Starts a probe, on the event loop. Each has a new connection, since a name may lead elsewhere the next time.
@@ -86,7 +90,7 @@ package struct NamedCluster: Sendable {
     switch (result, line.state) {
     case (.success(let bytes), _):
       guard let given = Fixed32(Array(bytes.prefix(32))), case let body = Array(bytes[32...]),
-        constantTimeEqual(given, proof(of: body, from: line.server.publicKey)),
+        let expected = proof(of: body, from: line.server.publicKey), constantTimeEqual(given, expected),
         let reply = try? ProbeReply(decoding: body)
       else { return .otherSecret }
       return .node(reply)

@@ -43,7 +43,7 @@ package final class NodeHost: @unchecked Sendable {
   let rights: Rights
   var peers: PeerKeeper?
   var monitor: ClusterMonitor?
-  private let reporter: Reporter
+  let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
   private var lock: NodeLock?
   private var topics: NodeTopics?
@@ -337,7 +337,10 @@ package final class NodeHost: @unchecked Sendable {
       return live
     }
     driver.jobs = (jobs?.backupStatus, jobs?.compactionStatus(at: now))
-    if let monitor { driver.clusterWaits = (monitor.joining, monitor.foreignNodes) }
+    if let monitor {
+      driver.clusterWaits = (monitor.joining, monitor.foreignNodes)
+      driver.clusterSecret = (monitor.cluster.secret.path, monitor.secretWaits)
+    }
     driver.reach = loop?.dht?.reach.map {
       ReachStatus(kind: $0.kind.rawValue, port: Int($0.port), text: $0.text, nextStep: $0.nextStep)
     }

@@ -50,7 +50,8 @@ final class CallRouter: RPCService, @unchecked Sendable {
         )
         .leave(in: host.directory)
       }
-      return RPCOutcome(.failure(.refused("Not authorized: the registry is private", .notAuthorized)))
+      let text = host.rights.last.refusal(of: call.peer.publicKey, usual: "Not authorized: the registry is private")
+      return RPCOutcome(.failure(.refused(text, .notAuthorized)))
     }
     if method == .readProgram { return host.readProgram(call) }
     if method == .relayProgram, isOfStore { return host.relayProgram(call) }

@@ -6,8 +6,8 @@ import RegistryNode
 import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
-/// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay``, the ``InitialFetch`` and
-/// the ``ConflictWatcher``.
+/// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay``, the ``InitialFetch``, the
+/// ``RemovalWatch`` and the ``ConflictWatcher``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node looks up its own addresses, and for what an interrupted backup has left. Both seldom change.
@@ -22,6 +22,7 @@ final class MaintenanceTimer: @unchecked Sendable {
   private var slowTime: UInt64 = 0
   private var changeCount: Int
   private var backups = BackupRelay()
+  private var removals: RemovalWatch
 
   /// - Parameter onPermissionChange: called when somebody may have lost a permission.
   init(
@@ -29,7 +30,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     onPermissionChange: @escaping () -> Void
   ) {
     (self.host, self.keeper, self.own, self.onPermissionChange) = (host, keeper, own, onPermissionChange)
-    (hasDHT, changeCount) = (loop.dht != nil, host.rights.changeCount)
+    (hasDHT, changeCount, removals) = (loop.dht != nil, host.rights.changeCount, RemovalWatch(host))
     alarm = Alarm(on: loop) { [weak self] in self?.tick(at: $0) }
     self.own.inCluster = host.monitor?.advertised
     host.monitor?.onAdvertise = { [weak self] in self?.advertise($0) }
@@ -53,6 +54,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
     backups.tick(host)
+    removals.tick(host)
     host.followInitialFetch(at: now)
     if now >= slowTime {
       (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)

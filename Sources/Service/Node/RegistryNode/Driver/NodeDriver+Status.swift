@@ -23,6 +23,10 @@ extension NodeDriver {
     (live.listening, live.dht, live.reach) = (listening, dht, reach)
     live.joining = clusterWaits.joining
     live.isolations += clusterWaits.foreign
+    (live.secretFile, live.secretWaits) = clusterSecret
+    live.permittedWriters = (live.nodes ?? []).map(\.key).filter {
+      $0 != node.localKey && card(of: $0).map(hasOwnPermission) == true
+    }
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
     live.awaitsReplicas = awaitsReplicas

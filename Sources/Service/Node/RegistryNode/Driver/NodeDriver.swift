@@ -62,6 +62,10 @@ public final class NodeDriver {
   package var dht = ""
   /// What `--cluster` adds to the status: ``LiveStatus/joining``, and the addresses that lead to other clusters.
   package var clusterWaits: (joining: String?, foreign: [NodeWait]) = (nil, [])
+  /// The file of `--cluster-secret`, and what is wrong with it or with those of the other members.
+  package var clusterSecret: (file: String?, waits: [NodeWait]) = (nil, [])
+  /// Whether this node's own options or files give another node a permission.
+  package var hasOwnPermission: (NodeCard) -> Bool = { _ in false }
   /// The value for ``LiveStatus/reach``, which the owner of the sockets sets.
   package var reach: ReachStatus?
   /// The state of the scheduled jobs, for the status.

@@ -81,6 +81,8 @@ public final class RegistryService {
   public let rights: RegistryRights
   /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
   package var presentRights: (() throws -> RegistryRights)?
+  /// Gives the text with which to refuse a caller, in place of the usual one.
+  var refusalText: (_ caller: Fixed32, _ usual: String) -> String = { $1 }
   /// Whether writes record their names in their ``CallState``, for the audit log.
   package var notesNames = false
   /// Number of connected peers, reported by `status`.
@@ -264,7 +266,7 @@ public final class RegistryService {
         trial.context = WriteBatch.CallContext(Grant(.read), notes: call.state)
         try? node.base.reading { try operations(&trial, call.value) }
       }
-      throw RegistryFailure.refused("Not authorized", .notAuthorized)
+      throw RegistryFailure.refused(refusalText(call.caller, "Not authorized"), .notAuthorized)
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw RegistryFailure.refused(

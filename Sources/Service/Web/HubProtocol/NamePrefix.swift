@@ -1,0 +1,49 @@
+import ByteCoding
+
+/// Finds the mistake in the prefix of a grant or of a retention rule. Both are compared with the bytes of stored names,
+/// while people copy them from addresses, patterns and the ids of data sets.
+package enum NamePrefix {
+  /// What to tell of a prefix; nil if it fits a name, or looks like the beginning of a future one.
+  ///
+  /// - Parameter names: those that exist.
+  package static func warning(of prefix: String, names: [String]) -> String? {
+    guard !names.contains(where: { $0.utf8.starts(with: prefix.utf8) }) else { return nil }
+    let plain = plain(prefix)
+    let ofDataSets = dataSet(plain)
+    let meant = ofDataSets ?? plain
+    let stored = [meant, HubName.name(of: meant, isDataSet: meant.contains("/"))].lazy.compactMap { start in
+      names.first { $0.lowercased().utf8.starts(with: start.lowercased().utf8) }
+        .map { String(decoding: $0.utf8.prefix(start.utf8.count), as: UTF8.self) }
+    }
+    let right = meant.isEmpty ? "OWNER/" : stored.first ?? meant
+    guard !right.isExactly(prefix) else { return nil }
+    return "the prefix \(prefix) matches no model or data set; write \(right)"
+      + (right.contains("/datasets/") ? ", since a data set is stored as OWNER/datasets/NAME" : "")
+  }
+
+  /// A prefix without what surrounds a name in an address, a reference or a pattern.
+  private static func plain(_ prefix: String) -> String {
+    var parts = prefix.split { $0 == "/" || $0 == "\\" }.map(String.init)
+    if ["http:", "https:"].contains(parts.first) { parts = Array(parts.dropFirst(2)) }
+    parts = Array(parts.drop { ["hf:", "hf.co", "huggingface.co", "."].contains($0) })
+    var text = (parts.joined(separator: "/") + (!parts.isEmpty && "/\\".contains(prefix.last ?? " ") ? "/" : ""))[...]
+    if text.hasPrefix("model:") { text = text.dropFirst(6) }
+    text = text.drop { "^\"' ".contains($0) }
+    if text.hasSuffix(".*") { text = text.dropLast(2) }
+    text = text.prefix { !"@*?%$\"'".contains($0) }
+    while text.last?.isWhitespace == true { text = text.dropLast() }
+    // `models` is an owner, too, but no name has two of them.
+    if text.hasPrefix("models/"), text.count(where: { $0 == "/" }) > 1, !text.hasPrefix("models/datasets/") {
+      text = text.dropFirst(7)
+    }
+    return String(text)
+  }
+
+  /// The stored form of a prefix that names data sets as an address does; nil for any other.
+  private static func dataSet(_ prefix: String) -> String? {
+    let parts = prefix.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    if parts.count > 2, parts[1] == "dataset" { return ([parts[0], "datasets"] + parts[2...]).joined(separator: "/") }
+    guard parts.count > 1, parts[0] == "datasets", parts[1] != "datasets" else { return nil }
+    return "\(parts[1].isEmpty ? "OWNER" : parts[1])/datasets/" + parts.dropFirst(2).joined(separator: "/")
+  }
+}
