@@ -12,7 +12,13 @@ enum PrefixCheck {
   static func warn(of prefixes: [String], at node: RegistryNode?) {
     guard !prefixes.isEmpty else { return }
     // The names of records have no fixed form.
-    if let node, (try? node.newestDefinition().isRegistry) != true { return }
+    if let node, case let definition = try? node.newestDefinition(), definition?.isRegistry != true {
+      guard let types = definition?.collections.compactMap(\.key.first?.type), !types.isEmpty,
+        types.allSatisfy({ type in ["uint", "int", "float", "bool"].contains(where: type.hasPrefix) })
+      else { return }
+      return Messages.warning(
+        "a prefix matches no record, since no key of this database begins with a string; use write")
+    }
     var names: [String] = []
     if let table = node.map({ VersionTable($0.records.bee) }) {
       while let name = try? table.name(after: names.last) { names.append(name) }

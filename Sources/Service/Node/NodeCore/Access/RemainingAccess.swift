@@ -2,6 +2,7 @@ import Autobase
 import Basics
 package import ByteCoding
 import Corestore
+import Glibc
 import Hypercore
 import HypercoreCrypto
 package import JSON
@@ -144,9 +145,10 @@ package struct RemainingAccess {
     for wait in live?.secretWaits ?? [] { add(.clusterSecret, wait.sentence) }
     add(
       .clusterSecret,
-      "if the removed node has the present --cluster-secret, it can join again: put a new one into that file at all "
+      "if the removed node has the present --cluster-secret, it can join again: make a new one, and copy it to all "
         + "remaining nodes, which need no restart",
-      all: file.map { ["openssl rand -hex 32 >\(SafeText.word($0))"] } ?? [])
+      // A container gets the file from outside, and cannot write it.
+      all: file.flatMap { access($0, W_OK) == 0 ? ["openssl rand -hex 32 >\(SafeText.word($0))"] : nil } ?? [])
   }
 
   /// - Throws: if a part of the log is not here, as after a compaction.

@@ -45,9 +45,12 @@ async function ask(path, signal, fields = {}) {
   const sent = token
   const headers = token ? { Authorization: 'Bearer ' + token, ...fields } : fields
   const reply = await fetch(root + path, { headers, signal })
-  if (await needsToken(reply) && sent === token) {
+  const isRefused = await needsToken(reply)
+  const { error } = isRefused ? await reply.clone().json().catch(() => ({})) : { error: '' }
+  if (isRefused && sent === token) {
+    const reason = /^this token /.test(error) ? 'T' + error.slice(1) : 'The server does not know this token'
     $('gate').hidden = false
-    if (headers.Authorization) $('gate').children[0].textContent = 'The server does not know this token'
+    if (headers.Authorization) $('gate').children[0].textContent = reason
   }
   return reply
 }
