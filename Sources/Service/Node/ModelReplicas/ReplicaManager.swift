@@ -63,6 +63,7 @@ package final class ReplicaManager {
   private var longPolls = LongPolls()
   private var expiry = Expiry()
   private var rules = RuleEnforcer()
+  private var displaced: DisplacedVersions?
   private var ages = RetentionClock()
   private let uses: UseExchange
   private var mainDriveSync: MainDriveSync
@@ -248,7 +249,8 @@ package final class ReplicaManager {
     if replicas.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [
       replicas.nextDeadline, leases.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
-      keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline, rules.nextDeadline,
+      keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline, displaced?.nextDeadline,
+      displaced?.length ?? .max < catalog.cursor.length ? nil : rules.nextDeadline,
     ] { wake(at: time) }
     if replicas.queue.isBusy || !isCurrent { wake(at: now) }
     // Hold back operations that some member may not support. The next plan retries them.
@@ -291,10 +293,20 @@ package final class ReplicaManager {
   }
 
   private func surplus() throws -> [DatabaseOperation] {
-    guard let signed = models.notes, !catalog.items.isEmpty || rules.nextDeadline != nil else { return [] }
+    guard let signed = models.notes, !catalog.items.isEmpty || rules.nextDeadline ?? displaced?.nextDeadline != nil
+    else { return [] }
+    var displaced = try displaced ?? DisplacedVersions(storedAt: node)
+    let (clocks, length) = (heartbeats.clocks(at: now), catalog.cursor.length)
+    let released = try displaced.step(models, of: node, at: now) {
+      ages.length < length ? nil : ages.age(of: $0.bytes, clocks, at: now)
+    }
+    self.displaced = displaced
+    rules.noteChanges(of: Set(released.flatMap { catalog.byID[$0] ?? [] }.map(\.key.name)))
+    guard displaced.length >= length else { return [] }
     return try node.base.reading {
       try rules.operations(
-        catalog, signed: signed, newest: VersionTable(node.records.bee), time: node.store.context.clock(), at: now)
+        catalog, signed: signed, newest: VersionTable(node.records.bee), sparing: displaced,
+        time: node.store.context.clock(), at: now)
     }
   }
 
@@ -473,6 +485,7 @@ package final class ReplicaManager {
     let cores = [item.version.drive, item.version.contents.key].compactMap { replicator.core(discoveryKey(of: $0)) }
     var reply = HoldReply(
       item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.localStepCount)
+    reply.obstacle = reply.obstacle.map { replicas?.explained($0, catalog) ?? $0 }
     reply.isAlone = !catalog.unfinished.contains { $0.name == item.key.name && $0.id != id }
     return reply
   }

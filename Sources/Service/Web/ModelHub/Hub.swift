@@ -44,9 +44,10 @@ package final class Hub: Sendable {
 
   package init(_ settings: Settings, access: Access) {
     (self.access, presignedURLs) = (access, PresignedURLs(access))
-    (readerPool, uploads) = (
-      StoreReaderPool(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount)
-    )
+    readerPool = StoreReaderPool(settings)
+    uploads = Uploads(store: settings.directory, limit: settings.uploadByteCount) { [readerPool] in
+      StoreSpace(of: settings.directory, trash: try? readerPool.ownAccess().trashByteCount())
+    }
     mirrors = Mirrors(readerPool, uploads, access)
     (summaries, resumption) = (Summaries(readerPool, mirrors.kept), Resumption(readerPool))
   }
@@ -99,7 +100,7 @@ package final class Hub: Sendable {
         let (base, isPrivate) = (access.base(of: head), access.isPrivate())
         try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
       } catch {
-        var response = response(to: error)
+        var response = response(to: readerPool.namingTrash(in: error, routes))
         if response.status == .unauthorized, let text = access.lapse(of: head) {
           // `X-Error-Message` keeps the words that clients know. They print the body after it, and for `HEAD` the warning.
           response.body = HubError(401, text).response().body
@@ -271,7 +272,7 @@ package final class Hub: Sendable {
   /// Logs the hub errors of `body` and turns them into 400. Xet clients show no message, and retry a 5xx for minutes.
   private func forXet(_ body: () throws -> Void) throws {
     do { try body() } catch let error as HubError {
-      let text = error.text + (error.status == 507 ? "; until its commit, an upload by Xet takes twice its size" : "")
+      let text = error.text + (error.status == 507 ? "; " + UploadHandler.xetSpace : "")
       readerPool.settings.warn("an upload is refused: \(text)")
       throw HubError.bad(text)
     }

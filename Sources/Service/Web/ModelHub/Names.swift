@@ -38,6 +38,17 @@ extension SignedRegistry {
 }
 
 extension StoreReaderPool {
+  /// The error for a client: if a model that it lacks is in the trash, that says so.
+  func namingTrash(in error: any Error, _ routes: [HubRoute]) -> any Error {
+    for case .model(let name, _) in routes {
+      guard let absence = error as? HubError, absence == .noModel(name),
+        (try? now { try $0.notes.trash(of: name).contains(where: \.isWholeModel) }) == true
+      else { continue }
+      return HubError(absence.status, SignedRegistry.inTrash(name), code: absence.code)
+    }
+    return error
+  }
+
   func model(meantBy name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String {
     do { try read(name) { try $0.require(name) } } catch let error as HubError where error == .noModel(name) {
       return try model(insteadOf: name, for: request, followsMoves: followsMoves)

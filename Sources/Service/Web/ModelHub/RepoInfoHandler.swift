@@ -134,11 +134,13 @@ struct RepoInfoHandler {
     }
     if let main { merge(Upstream.Ref(kind: "branches", name: ModelOperation.main, commit: main)) }
     let refreshes = isFresh && readerPool.settings.upstream?.refreshMilliseconds != nil
-    for own in try readerPool.now({ try $0.notes.refs(of: name) })
-    where Mirror.commit(ofBranch: own.name) == nil && (main == nil || own.name != ModelOperation.main) {
+    let all = try readerPool.now { try $0.notes.refs(of: name) }
+    for own in all where (own.isTag || !Mirror.isReserved(own.name)) && (main == nil || own.name != ModelOperation.main)
+    {
       var (ref, version) = (Self.ref(own), try readerPool.listing(name, own.name).version)
       ref.commit = Mirror.commit(of: version) ?? own.id
-      if !refreshes || own.isTag || version.author != Mirror.author { merge(ref) }
+      let isHeld = all.contains { $0.name == Mirror.hold(of: own.name) }
+      if !refreshes || own.isTag || isHeld || version.author != Mirror.author { merge(ref) }
     }
     return refs
   }

@@ -166,18 +166,24 @@ struct RepoListHandler {
   }
 
   func trash() throws {
-    let (items, counts, length) = try readerPool.read(nil) { registry in
+    let (items, details, length) = try readerPool.read(nil) { registry in
       let items = try registry.notes.trash()
-      return (
-        items, try items.map { try registry.notes.standings(of: $0.place).count(where: \.standing.isFinished) },
-        registry.length
-      )
+      let details = try items.map { item in
+        (
+          count: try registry.notes.standings(of: item.place).count(where: \.standing.isFinished),
+          face: try registry.face(of: item), size: try registry.byteCount(of: item)
+        )
+      }
+      return (items, details, registry.length)
     }
     let expiries = try items.isEmpty ? [] : readerPool.ownAccess().expiries(of: items, at: length)
     let rows = items.enumerated().map { index, item -> JSON in
-      [
+      let (count, face, size) = details[index]
+      let id: JSON = face.map { .string("\($0.id)") } ?? .null
+      return [
         "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(expiries[index]),
-        "versions": .count(counts[index]), "wholeModel": .bool(item.isWholeModel),
+        "versions": .count(count), "wholeModel": .bool(item.isWholeModel), "id": id,
+        "message": .string(face?.title ?? ""), "size": .count(size),
       ]
     }
     request.answer(.array(rows))

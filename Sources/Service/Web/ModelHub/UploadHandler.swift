@@ -11,6 +11,8 @@ import SystemPackage
 
 /// Takes the large files of a commit, by LFS or by Xet. Nothing here changes the registry.
 struct UploadHandler {
+  static let xetSpace = "until its commit, an upload by Xet takes twice its size"
+
   private let request: HubRequest
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
@@ -34,7 +36,7 @@ struct UploadHandler {
     }
     let rules = try GitIgnore(
       body["gitIgnore"]?.string.map { Array($0.utf8) } ?? present[".gitignore"].map(stored) ?? [])
-    var sizes: [UInt64] = []
+    var (sizes, largeSizes) = ([UInt64](), [UInt64]())
     let answers = try files.map { file -> JSON in
       let (path, size) = (file["path"]?.string ?? "", min(file["size"]?.unsigned ?? 0, 1 << 50))
       if path.utf8.count <= 1_024, rules.ignores(path) {
@@ -44,6 +46,7 @@ struct UploadHandler {
       if present[path]?.byteCount != size { sizes.append(size) }
       // Parquet files always use LFS, because the `datasets` library frees each shard before the commit.
       let isLarge = size > (path.hasSuffix(".parquet") ? 0 : Commit.inlineByteCount)
+      if isLarge { largeSizes.append(size) }
       var answer = JSONObject([
         ("path", .string(path)), ("uploadMode", isLarge ? "lfs" : "regular"), ("shouldIgnore", false),
       ])
@@ -53,6 +56,12 @@ struct UploadHandler {
     }
     // Check for space now, since Xet clients do not show the error messages of upload requests.
     try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
+    // Only a warning, since the client may not use Xet, and a file of the same size may be unchanged.
+    if case let most = 2 * uploads.missingByteCount(of: largeSizes, for: name), most > 0,
+      let shortage = uploads.shortage(of: most)
+    {
+      request.warn("this upload may fail: \(shortage); \(Self.xetSpace)")
+    }
     if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
       let text =
         "the Python client cannot download a file above 50 GB, such as \(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")): save it in shards"

@@ -7,6 +7,7 @@ import Hypercore
 import HypercoreCrypto
 import Models
 import Pipelines
+import RegistryNode
 import Synchronization
 import SystemPackage
 import Transport
@@ -62,6 +63,7 @@ final class Uploads: Sendable {
 
   private let store: String
   private let limit: UInt64
+  private let space: @Sendable () -> StoreSpace
   private let items = Mutex([Name: Item]())
   /// For each token and model, the Xet session whose xorbs are all still stored. A client that rejoins it skips them.
   private let sessions = Mutex([[String]: Fixed32]())
@@ -71,10 +73,11 @@ final class Uploads: Sendable {
   /// The disk space reserved for the remaining bytes of uploads in progress.
   private let promisedByteCount = Mutex(UInt64(0))
 
-  private var folder: String { store + "/uploads" }
+  private var folder: String { store + "/" + StoreSpace.uploadsFolder }
 
-  init(store: String, limit: UInt64) {
-    (self.store, self.limit) = (store, limit)
+  /// - Parameter space: tells what has filled the disk. It may block.
+  init(store: String, limit: UInt64, space: @escaping @Sendable () -> StoreSpace) {
+    (self.store, self.limit, self.space) = (store, limit, space)
     for name in Folder.names(in: folder) ?? [] { unlink("\(folder)/\(name)") }
     rmdir(folder)
   }
@@ -176,12 +179,12 @@ final class Uploads: Sendable {
     _ fill: (@escaping (UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> File {
     try requireRoom(for: byteCount)
-    let file = try promisedByteCount.withLock { promised in
-      if let obstacle = obstacle(to: byteCount, promised) { throw HubError(507, obstacle) }
+    let file = try promisedByteCount.withLock { promised -> Result<File, Obstacle> in
+      if let obstacle = obstacle(to: byteCount, promised) { return .failure(obstacle) }
       promised += byteCount
       usedByteCount.add(max(byteCount, Self.leastByteCount), ordering: .relaxed)
-      return File(max(byteCount, Self.leastByteCount), in: self)
-    }
+      return .success(File(max(byteCount, Self.leastByteCount), in: self))
+    }.mapError { HubError(507, text(of: $0, byteCount)) }.get()
     var written: UInt64 = 0
     defer { promisedByteCount.withLock { $0 -= byteCount - written } }
     mkdir(folder, 0o700)
@@ -224,18 +227,42 @@ final class Uploads: Sendable {
 
   func requireRoom(for byteCount: UInt64) throws(HubError) {
     if obstacle(to: byteCount, promisedByteCount.withLock { $0 }) != nil { remove(where: \.isUsed) }
-    if let obstacle = obstacle(to: byteCount, 0) { throw HubError(507, obstacle) }
+    if let obstacle = obstacle(to: byteCount, 0) { throw HubError(507, text(of: obstacle, byteCount)) }
   }
 
-  private func obstacle(to byteCount: UInt64, _ promised: UInt64) -> String? {
-    let (used, size) = (usedByteCount.load(ordering: .relaxed), sizeText(byteCount))
-    if byteCount > limit - min(limit, used) || items.withLock({ $0.count }) >= Self.itemCount {
-      return
-        "there is no room for \(size): unfinished uploads may take \(sizeText(limit)) in \(Self.itemCount) files, "
-        + "and have \(sizeText(used)); `rpc-serve --http-uploads` sets the size"
+  /// Why ``requireRoom(for:)`` would fail. Deletes nothing.
+  func shortage(of byteCount: UInt64) -> String? {
+    // Used items give way. A used content frees nothing on the disk, where it is also a file of the store.
+    var freed = (limit: UInt64(0), disk: UInt64(0))
+    items.withLock { items in
+      for (name, item) in items where item.isUsed {
+        freed.limit += item.file.byteCount
+        if case .xorb = name { freed.disk += item.file.byteCount }
+      }
     }
-    return Room.spare(store).flatMap {
-      $0 - min($0, promised) < byteCount ? "the node's disk has no room for \(size)" : nil
+    return obstacle(to: byteCount, 0, freed: freed).map { text(of: $0, byteCount) }
+  }
+
+  private enum Obstacle: Error { case limit(used: UInt64), disk }
+
+  private func obstacle(
+    to byteCount: UInt64, _ promised: UInt64, freed: (limit: UInt64, disk: UInt64) = (0, 0)
+  ) -> Obstacle? {
+    let all = usedByteCount.load(ordering: .relaxed)
+    if case let used = all - min(all, freed.limit),
+      byteCount > limit - min(limit, used) || items.withLock({ $0.count }) >= Self.itemCount
+    {
+      return .limit(used: used)
+    }
+    return Room.spare(store).flatMap { $0 + freed.disk - min($0, promised) < byteCount ? .disk : nil }
+  }
+
+  private func text(of obstacle: Obstacle, _ byteCount: UInt64) -> String {
+    switch obstacle {
+    case .limit(let used):
+      "there is no room for \(sizeText(byteCount)): unfinished uploads may take \(sizeText(limit)) in \(Self.itemCount) files, "
+        + "and have \(sizeText(used)); `rpc-serve --http-uploads` sets the size"
+    case .disk: "the node's disk has no room for \(sizeText(byteCount)): its store has \(space().text)"
     }
   }
 

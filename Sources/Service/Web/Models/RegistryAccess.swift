@@ -90,6 +90,9 @@ package struct RegistryAccess {
 
   private func nodeStatus() -> JSON? { try? JSON(parsing: client().call(NodeMethod.nodeStatus.rawValue)) }
 
+  /// The most that emptying the trash frees at the node; nil if it does not say.
+  package func trashByteCount() -> UInt64? { ReplicaStatus(nodeStatus()?["copies"])?.trashByteCount }
+
   /// The members, as far as a running node knows which of them are down.
   package func holders() throws -> ReplicaHolders {
     let (status, live): (Status, LiveStatus?) =

@@ -199,9 +199,7 @@ package struct SignedRegistry {
     if let id = try ref(name, revision) { return id }
     let found = try ids(of: name, beginning: revision)
     if found.count == 1 { return found[0] }
-    if found.isEmpty, (try? trash(of: name, revision))?.isEmpty == false {
-      throw ModelFailure.inTrash("\(name)@\(revision)")
-    }
+    if found.isEmpty, let text = textInTrash(name, revision) { throw ModelFailure.inTrash(text) }
     guard try notes.has(name) else { throw try noVersions(name) }
     throw found.isEmpty ? ModelFailure.noRevision(revision, of: name) : .ambiguousRevision(revision, of: name)
   }
@@ -219,6 +217,24 @@ package struct SignedRegistry {
       guard let revision, try notes.ref(item.place, revision) == nil else { return true }
       return try !ids(of: item.place, beginning: revision).isEmpty
     }
+  }
+
+  /// The `NAME@REVISION` under which the trash has a version of a model, which may have been renamed since.
+  package func textInTrash(_ name: String, _ revision: String) -> String? {
+    let names = [name] + ((try? notes.formerNames(of: name)) ?? [])
+    return names.first { (try? trash(of: $0, revision))?.isEmpty == false }.map { "\($0)@\(revision)" }
+  }
+
+  /// The version that stands for a deletion in lists: that of `main`, or else the newest.
+  package func face(of item: TrashItem) throws -> (id: VersionID, title: String)? {
+    try (notes.ref(item.place, ModelOperation.main)?.id ?? history(of: item.place).first?.id).map { id in
+      (id, String(((try? version(item.place, id))?.message ?? "").prefix { !$0.isNewline }))
+    }
+  }
+
+  /// The size of the files of a deletion. Other versions may have them, too.
+  package func byteCount(of item: TrashItem) throws -> UInt64 {
+    try byteCount(onlyOf: Set(notes.standings(of: item.place).map(\.id)), item.place)
   }
 
   /// The deletions that match `NAME[@REVISION]`, the newest first.
@@ -256,6 +272,10 @@ package struct SignedRegistry {
       }
     }
     return going.reduce(0) { staying.contains($1.key) ? $0 : min($0 + $1.value, 1 << 62) }
+  }
+
+  package static func undeleting(_ text: String) -> String {
+    "`hc-drive undelete \(SafeText.word(text))` brings it back"
   }
 
   package static func pinning(_ name: String) -> String {

@@ -24,6 +24,8 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
   private let host: NodeHost
   private let extra: (any HTTPMethods)?
   private let callCounts: () -> [NodeFigures.CallKind: UInt64]
+  /// The last measurement, and until when it is used.
+  private var space: (value: StoreSpace?, end: UInt64) = (nil, 0)
 
   /// - Parameter callCounts: gives the numbers of answered calls for ``figures``.
   package init(
@@ -94,6 +96,12 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     figures.waitingCallCount = (extra?.unfinishedCount ?? 0) + host.calls.waitingCount
     figures.callCounts = callCounts()
     (figures.storeByteCount, figures.freeByteCount) = (host.storeByteCount, host.freeByteCount)
+    if case let start = TransportLoop.now, start >= space.end {
+      // A store with very many files is measured less often, since the node answers nothing meanwhile.
+      let (value, time) = (StoreSpace(of: host.directory), TransportLoop.now - start)
+      space = (value, time < 10 ? 0 : start + 200 * time)
+    }
+    figures.space = space.value
     figures.signing = host.driver.signing
     figures.software = Version.current
     return figures

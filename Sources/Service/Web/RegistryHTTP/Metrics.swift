@@ -39,6 +39,11 @@ enum Metrics {
     metrics.add(
       "calls_total", "Answered calls.", calls.map { ([("method", $0.key.method), ("code", $0.key.code)], $0.value) })
     metrics.add("store_size_bytes", "Size of the store's database on disk.", figures.storeByteCount)
+    if let space = figures.space {
+      metrics.add("store_files_bytes", "Size of the store's large files on disk.", space.files)
+      metrics.add("store_uploads_bytes", "Size of unfinished uploads on disk.", space.uploads)
+    }
+    metrics.add("trash_bytes", "The most that emptying the trash frees here.", status.live?.copies?.trashByteCount ?? 0)
     if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
     if let mirrors {
       metrics.add("upstream_hits_total", "Downloads of mirrored files that needed no fetch.", mirrors.hits)

@@ -30,6 +30,8 @@ public struct NodeFigures: Sendable {
   public var storeByteCount: UInt64 = 0
   /// On the disk of the store; nil when the system does not say.
   package var freeByteCount: UInt64?
+  /// Without the trash, which the status has.
+  package var space: StoreSpace?
   /// How long the view waits for signatures.
   public var signing = SigningClock()
   /// Name and version of the program.

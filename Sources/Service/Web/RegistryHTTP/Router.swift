@@ -203,6 +203,9 @@ public struct Router: Sendable {
       object["caller"] = caller.map { .string($0) }
       // Like `/metrics`, these are for the node's HTTP clients, and not for its peers and RPC callers.
       let figures = observer.figures
+      var space = figures.space
+      space?.trash = ReplicaStatus(object["copies"])?.trashByteCount
+      object["space"] = space?.json
       if let free = figures.freeByteCount {
         object["storeBytes"] = .integer(Int64(clamping: figures.storeByteCount))
         object["freeBytes"] = .integer(Int64(clamping: free))

@@ -141,7 +141,7 @@ package struct HubSnapshot: Sendable {
   }
 
   package func isBranch(_ revision: String) -> Bool {
-    ModelOperation.flaw(ofRef: revision) == nil && Mirror.commit(ofBranch: revision) == nil && !isNamed(by: revision)
+    ModelOperation.flaw(ofRef: revision) == nil && !Mirror.isReserved(revision) && !isNamed(by: revision)
   }
 
   /// Whether a revision is its id, or the beginning of that.

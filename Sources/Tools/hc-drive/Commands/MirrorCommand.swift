@@ -71,6 +71,10 @@ struct MirrorCommand: ParsableCommand {
     let first = try access.readToChange()
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
+    if try first.notes.isHeld(name, revision) {
+      Messages.warning("\(name)@\(revision) stays where it was set by hand")
+      Messages.hint(TagCommand.givingBack(name, revision))
+    }
     let retry = Self.retry(hub.address)
     let information = try hub.information(name, revision, retry)
     var room: MirrorFolder?

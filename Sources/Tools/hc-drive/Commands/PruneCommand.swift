@@ -38,7 +38,9 @@ struct PruneCommand: ParsableCommand {
     guard try signed.notes.has(name) else { throw try signed.noVersions(name) }
     let (history, named) = (try signed.history(of: name), Set(try signed.notes.refs(of: name).map(\.id)))
     let end = age.map { Int64(SystemClock.milliseconds()) - $0.milliseconds } ?? .max
-    var ids = history.dropFirst(Int(keptCount ?? 0)).filter { !named.contains($0.id) && $0.time < end }.map(\.id)
+    let old = Set(
+      VersionOutline.versions(in: try signed.notes.outlines(of: name), beyondNewest: UInt64(keptCount ?? 0)))
+    var ids = history.filter { old.contains($0.id) && !named.contains($0.id) && $0.time < end }.map(\.id)
     if let age, age.milliseconds > 0, !ids.isEmpty {
       ids = try unnamed(ids, for: UInt64(age.milliseconds), access, signed)
     }

@@ -43,7 +43,7 @@ struct TagCommand: ParsableCommand {
   func run() throws {
     let (access, name) = (try registry.open(), ModelName.plain(model))
     try access.catchUp()
-    var (target, hasTried) = (VersionID?.none, false)
+    var (target, hasTried, isHeld) = (VersionID?.none, false, false)
     try access.retrying { signed -> Void? in
       let present = try signed.notes.ref(name, ref)
       if deletes, present == nil, !hasTried {
@@ -53,24 +53,36 @@ struct TagCommand: ParsableCommand {
       // It is the version that the user has seen, also if its branch moves meanwhile.
       target = try deletes ? nil : signed.id(of: name, target?.description ?? first)
       if try present?.isTag == true && signed.ref(name, ref) == target { return () }
+      var moves = [ModelOperation.Move(ref, isTag: isFixed, from: present?.id, to: target)]
       if try !isFixed && present?.isTag != true && signed.notes.isMirror(name) {
         try checkBranch(ofMirror: name, present, signed)
+        // A renamed mirror follows no upstream.
+        isHeld = try !deletes && signed.wasFetched(as: name, keptAt: name) == true
+        if case let hold = try signed.notes.ref(name, Mirror.hold(of: ref)), isHeld || hold?.isTag == false {
+          if let hold, hold.isTag { throw Publication.Failure.fixedTag(hold.name, model: name) }
+          moves.append(ModelOperation.Move(Mirror.hold(of: ref), from: hold?.id, to: target))
+        }
       }
       if let target { try check(target, present, name, signed, access) }
       // A change that still waits for its signatures could move it elsewhere.
-      if present?.id == target, !signed.isBehind || present?.isTag == true { return () }
+      if moves.allSatisfy({ $0.expected == target }), !signed.isBehind || present?.isTag == true { return () }
       hasTried = true
-      let move = ModelOperation.Move(ref, isTag: isFixed, from: present?.id, to: target)
-      return try access.carryOut(.moveRefs(name: name, [move]), "the change of \(ref)") ? () : nil
+      return try access.carryOut(.moveRefs(name: name, moves), "the change of \(ref)") ? () : nil
     }
     Messages.note(target.map { "\(name)@\(ref) is \($0.short)" } ?? "\(name)@\(ref) is deleted")
+    if isHeld { Messages.hint(Self.givingBack(name, ref)) }
+  }
+
+  static func givingBack(_ name: String, _ branch: String) -> String {
+    let hold = SafeText.word(Mirror.hold(of: branch))
+    return "`hc-drive tag --delete \(SafeText.word(name)) \(hold)` lets it follow the upstream again"
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
   private func checkBranch(ofMirror name: String, _ present: VersionTable.Ref?, _ signed: SignedRegistry) throws {
     guard
       try Mirror.commit(ofBranch: ref) == nil
-        ? present == nil && !deletes : !deletes || signed.notes.commits(of: name).count == 1
+        ? (present == nil || Mirror.isHold(ref)) && !deletes : !deletes || signed.notes.commits(of: name).count == 1
     else { return }
     throw ToolError(
       .refused, "\(name) is a mirror, whose branches are those of its upstream",

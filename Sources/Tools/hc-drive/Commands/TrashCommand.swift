@@ -61,7 +61,7 @@ struct UndeleteCommand: ParsableCommand {
     let access = try registry.open()
     let signed = try access.readToChange()
     let all = try signed.requireTrash(ModelName.plain(model))
-    let target = newName ?? all[0].name
+    let target = try newName ?? signed.presentName(for: all)
     if let excess = target.isEmpty ? "name is empty" : RegistryMethod.excess("name", target) {
       throw ModelFailure.badName(flaw: excess)
     }
@@ -95,7 +95,9 @@ struct UndeleteCommand: ParsableCommand {
     guard let first = all.firstIndex(where: \.isWholeModel) else {
       throw ToolError(
         .refused, "these are single versions, and there is no model \(target)",
-        hint: "undelete the model first; if it was renamed, " + again + " takes its present name")
+        hint: try signed.notes.trash(of: all[0].name).first(where: \.isWholeModel).flatMap(signed.face).map {
+          "the model comes first: " + SignedRegistry.undeleting("\(all[0].name)@\($0.id.short)")
+        } ?? again + " adds them to another model")
     }
     // What a rule has taken was not deleted by mistake, and would come back with tags that keep it for good.
     if try [target, all[first].name].contains(where: signed.hasRule) { return [all[first]] }
@@ -104,6 +106,14 @@ struct UndeleteCommand: ParsableCommand {
 }
 
 extension SignedRegistry {
+  /// The name of the deletions, or the new name of their model if that was renamed after single versions were deleted.
+  fileprivate func presentName(for items: [TrashItem]) throws -> String {
+    guard try !items.contains(where: \.isWholeModel) && entries.get(items[0].name) == nil,
+      let moved = try notes.newName(of: items[0].name), try entries.get(moved) != nil
+    else { return items[0].name }
+    return moved
+  }
+
   fileprivate func hasRule(for name: String) throws -> Bool {
     (try SettingTable(notes.bee).retention().items() as [RetentionRule]).rule(for: name) != nil
   }
@@ -126,22 +136,24 @@ private struct TrashList {
 
   func write(_ options: OutputOptions, expiries: [UInt64]? = nil) throws {
     let output = Output.standard()
-    var table = Table(("DELETED", .left), ("EXPIRES", .left), ("SIZE", .right), ("NAME", .left), ("WHAT", .left))
+    var table = Table(
+      ("DELETED", .left), ("EXPIRES", .left), ("ID", .left), ("SIZE", .right), ("NAME", .left), ("WHAT", .left))
     for (item, end) in zip(items, expiries ?? items.map(\.expiry)) {
       let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))
-      let size = try signed.byteCount(onlyOf: Set(ids), item.place)
+      let (size, face) = (try signed.byteCount(of: item), try signed.face(of: item))
+      let (id, message) = (face?.id, face?.title ?? "")
       let (time, expiry) = (timeText(milliseconds: item.time), timeText(milliseconds: end))
       guard options.json else {
-        let versions = ids.count == 1 ? "version \(ids[0].short)" : counted(ids.count, "version")
+        let versions = (item.isWholeModel ? "the model, with " : "") + counted(ids.count, "version")
         let names = refs.isEmpty ? "" : " (\(refs.map(\.name).joined(separator: ", ")))"
         table.add(
-          time.dropLast(5) + "Z", expiry.dropLast(5) + "Z", sizeText(size), SafeText.line(item.name),
-          SafeText.line((item.isWholeModel ? "the model, with " : "") + versions + names))
+          time.dropLast(5) + "Z", expiry.dropLast(5) + "Z", id?.short ?? "", sizeText(size), SafeText.line(item.name),
+          SafeText.line(versions + names + (message.isEmpty ? "" : ": " + message)))
         continue
       }
       try output.line([
         "name": .string(item.name), "model": .bool(item.isWholeModel), "deleted": .string(time),
-        "expires": .string(expiry),
+        "expires": .string(expiry), "id": id.map { .string("\($0)") } ?? .null, "message": .string(message),
         "size": .integer(Int64(size)), "versions": .array(ids.map { .string("\($0)") }),
         "tags": .array(refs.filter(\.isTag).map { .string($0.name) }),
         "branches": .array(refs.filter { !$0.isTag }.map { .string($0.name) }),

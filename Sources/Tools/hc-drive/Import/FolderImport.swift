@@ -18,6 +18,8 @@ struct FolderImport: ContentKeeper {
   let inPlace: Bool
   /// Whether the SHA-256 of files that stay in place is needed, too.
   var notesHashes = false
+  /// A further way to make room on a full disk.
+  var spaceHint: () -> String? = { nil }
 
   /// Makes the drive equal to the folder, in one change.
   func run(deletes: Bool) throws -> [MirrorStep] {
@@ -160,7 +162,7 @@ struct FolderImport: ContentKeeper {
     for part in parts where !wanted.contains(part) { unlink(folder.path(part)) }
     try DiskSpace.require(
       large + small - min(small, contents.unlisted.byteCount()), in: folder.store,
-      hints: [
+      hints: [spaceHint()].compactMap(\.self) + [
         "`hc-drive free DRIVE` deletes what only earlier versions or interrupted imports need"
           + (inPlace ? "" : "; --in-place needs no room for files from 64 MiB on")
       ])

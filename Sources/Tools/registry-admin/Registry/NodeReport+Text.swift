@@ -8,8 +8,9 @@ extension NodeReport {
   func write(to output: Output, _ options: OutputOptions) throws {
     var table = Table()
     let advise = { QuotedCommands.own.completed(nodes.beside($0)) }
-    let hasFiles = (status.live?.copies?.keptCount ?? 0) > 0
-    table.add("storage", "\(storage), \(sizeText(storeSize))" + (hasFiles ? ", not counting large files" : ""))
+    let space = space
+    let hasMore = space.files + space.uploads + (space.trash ?? 0) > 0
+    table.add("storage", "\(storage), \(hasMore ? advise(space.text) : sizeText(storeSize))")
     table.add("node", nodeText)
     table.add(
       "name", keys.local.flatMap { nodes.name($0) ?? nodes.storedNames[$0] } ?? "none: it gets one when the node runs")

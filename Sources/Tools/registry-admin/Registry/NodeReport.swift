@@ -29,6 +29,7 @@ struct NodeReport {
   let nodes: KnownNodes
   let answer: LiveStatus.Answer
 
+  var space: StoreSpace { StoreSpace(of: storage, trash: status.live?.copies?.trashByteCount) }
   var isStaged: Bool { stages.contains { $0.processID != nil } }
   var base: AutobaseStatus { status.base }
   var members: [(key: Fixed32, member: Member)] { status.members }
@@ -125,6 +126,7 @@ struct NodeReport {
     object["systemLength"] = .integer(Int64(system?.length ?? 0))
     object["majority"] = .integer(Int64(base.majority))
     object["storeSize"] = .integer(Int64(storeSize))
+    object["space"] = space.json
     object["writers"] = .array(members.map { .object(writer($0.key, $0.member, options)) })
     object["logs"] = .array(status.logs.map { $0.json(options.text) })
     object["votes"] = .array(base.votes.map { vote($0, options) })

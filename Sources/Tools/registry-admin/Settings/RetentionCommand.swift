@@ -55,16 +55,14 @@ struct RetentionCommand: AuditedCommand {
 
   func perform() throws {
     try change.catchUp(isRequired: !isDryRun)
-    let (setting, rules, plan, doubt) = try change.read { node in
+    let (setting, rules, (plan, sparedCount), doubt) = try change.read { node in
       guard try node.newestDefinition().isRegistry else {
         throw ToolError(
           .usage, "only a registry has versions of models", hint: "--keep-history of a node limits its history")
       }
       let setting = try node.settings().retention()
       let rules = try changed(setting.items())
-      return (
-        setting, rules, try Self.plan(rules, VersionTable(node.records.bee)), try FeatureGate(node).doubtAboutAll()
-      )
+      return (setting, rules, try Self.plan(rules, node), try FeatureGate(node).doubtAboutAll())
     }
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     let surplusCount = plan.values.joined().joined().count
@@ -80,6 +78,9 @@ struct RetentionCommand: AuditedCommand {
     if rules.isEmpty { return Messages.note("the cluster \(previews ? "would have" : "has") no retention rules") }
     if surplusCount > 0 || previews {
       Messages.note("the nodes \(previews ? "would" : "will") move \(counted(surplusCount, "version")) to the trash")
+    }
+    if sparedCount > 0 {
+      Messages.note("\(counted(sparedCount, "version")) that a promotion or rollback displaced will go within a day")
     }
     if rules.contains(where: \.isSuspended) { Messages.hint(Self.resumingHint) }
     if let doubt { Messages.warning("the rules wait: \(doubt)") }
@@ -100,15 +101,19 @@ struct RetentionCommand: AuditedCommand {
     return rules.sorted { $0.prefix < $1.prefix }
   }
 
-  /// For each rule and each model that it covers, the versions that it takes.
-  private static func plan(_ rules: [RetentionRule], _ table: VersionTable) throws -> [RetentionRule: [[String]]] {
-    var (plan, last) = ([RetentionRule: [[String]]](), String?.none)
-    while !rules.isEmpty, let name = try table.name(after: last) {
+  /// For each rule and each model that it covers, the versions that it takes now; and how many it takes later.
+  private static func plan(_ rules: [RetentionRule], _ node: RegistryNode) throws -> ([RetentionRule: [[String]]], Int)
+  {
+    guard !rules.isEmpty else { return ([:], 0) }
+    let (table, displaced) = (VersionTable(node.records.bee), try DisplacedVersions(of: node).ids)
+    var (plan, sparedCount, last) = ([RetentionRule: [[String]]](), 0, String?.none)
+    while let name = try table.name(after: last) {
       last = name
-      guard let rule = rules.rule(for: name) else { continue }
-      plan[rule, default: []].append(try rule.surplus(of: name, in: table).map { VersionTable.text(name, $0) })
+      guard let rule = rules.rule(for: name), case let ids = try rule.surplus(of: name, in: table) else { continue }
+      plan[rule, default: []].append(ids.filter { !displaced.contains($0) }.map { VersionTable.text(name, $0) })
+      sparedCount += ids.count(where: displaced.contains)
     }
-    return plan
+    return (plan, sparedCount)
   }
 
   private static func text(_ time: UInt64) -> String {

@@ -52,7 +52,7 @@ import Testing
     let result = try run(
       """
       . "\(checkout)/Tests/Tools/functions"
-      ln -s disk/store a; member a --drives; head -c 12M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
+      ln -s disk/store a; member a --drives; head -c 14M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
       put() {
         head -c $2 /dev/urandom | base64 -w 0 >text
         entries $1 $1 | jq -c --rawfile text text '.description = $text' | rpc-call --server $(at a) --retries 0 put-entry
@@ -81,6 +81,22 @@ import Testing
       cmp m/w b/files/$(sha256sum <m/w | cut -c 1-64) 2>&1; kill $(jobs -p); wait
       """)
     #expect(result.lines == ["2"], "\(result.messages)")
+  }
+
+  @Test func refusalsAndTheStatusNameTheTrash() throws {
+    let result = try run(
+      """
+      . "\(checkout)/Tests/Tools/functions"
+      mkdir -m 700 disk/node; ln -s disk/node a; member a --drives --open-write
+      head -c 14M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
+      rpc-call -q --store a --wait-signed delete-entry '{"name":"me/m"}' >/dev/null
+      await sh -c "registry-admin status -s a | grep 'space on the disk.*the trash takes up to 14 MiB'"
+      head -c 20M /dev/urandom >m/w
+      hc-drive publish -s a m me/other 2>&1 | grep -c 'the trash takes'
+      hc-drive publish -s laptop --server $(at a) m me/other 2>&1 | grep -c 'the disk lacks.*the trash takes'
+      kill $(jobs -p); wait
+      """)
+    #expect(result.lines == ["1", "1"], "\(result.messages)")
   }
 
   @Test func getChecksForRoomFirst() throws {

@@ -9,6 +9,15 @@ package enum Mirror {
   /// Of the versions that a node has made for a reader, and may drop again.
   package static let author = "upstream"
   fileprivate static let branchPrefix = "upstream/"
+  private static let holdPrefix = "held/"
+
+  /// The branch that marks another one as set by a person. While it exists, that one does not follow the upstream.
+  package static func hold(of branch: String) -> String { holdPrefix + branch }
+
+  package static func isHold(_ ref: String) -> Bool { ref.hasPrefix(holdPrefix) }
+
+  /// Whether a branch is the registry's own, and so none of the upstream's.
+  package static func isReserved(_ ref: String) -> Bool { isHold(ref) || commit(ofBranch: ref) != nil }
 
   package static func branch(of commit: VersionID) -> String { branchPrefix + commit.description }
 
@@ -71,6 +80,11 @@ extension VersionTable {
       return id
     }
     return try ref(name, Mirror.branch(of: commit))?.id ?? id
+  }
+
+  /// Whether a person has set a branch of a mirror, and has not given it back.
+  package func isHeld(_ name: String, _ branch: String) throws -> Bool {
+    try ref(name, Mirror.hold(of: branch))?.isTag == false
   }
 
   package func isMirror(_ name: String) throws -> Bool { try source(of: name) != nil }

@@ -117,7 +117,9 @@ package struct VersionTable {
   }
 
   /// The names that redirect to a model. Scans all renames, which are rare.
-  func formerNames(of name: String) throws -> [String] { try moves().filter { $0.newName.isExactly(name) }.map(\.name) }
+  package func formerNames(of name: String) throws -> [String] {
+    try moves().filter { $0.newName.isExactly(name) }.map(\.name)
+  }
 
   func formerKeys(of name: String) throws -> [[UInt8]] { try formerNames(of: name).map { Self.key(ofMoved: $0) } }
 

@@ -21,20 +21,18 @@ package struct RetentionRule: Hashable {
   ///
   /// - Parameters:
   ///   - names: a model, and any place in the trash whose versions are about to join it.
-  ///   - knownTime: the time of a version, if the caller has it without reading the version's list of files.
+  ///   - known: the outline of a version, if the caller has it.
   package func surplus(
-    of names: String..., in table: VersionTable, knownTime: (VersionID) -> UInt64? = { _ in nil }
+    of names: String..., in table: VersionTable, known: (VersionID) -> VersionOutline? = { _ in nil }
   ) throws -> [VersionID] {
-    let all = try names.flatMap { name in
-      try table.standings(of: name).filter(\.standing.isFinished).map { (name: name, id: $0.id) }
+    guard try names.reduce(0, { try $0 + table.standings(of: $1).count }) > keptCount,
+      try !names.contains(where: table.isMirror)
+    else { return [] }
+    let all = try names.reduce(into: [VersionID: VersionOutline]()) { all, name in
+      all.merge(try table.outlines(of: name, known: known)) { first, _ in first }
     }
-    guard all.count > keptCount, try !names.contains(where: table.isMirror) else { return [] }
     let named = Set(try names.flatMap { try table.refs(of: $0) }.map(\.id))
-    // A version's time is always later than its parent's, whatever the publisher's clock shows.
-    let times = try all.map { name, id in
-      try knownTime(id) ?? table.bytes(ofVersion: id, name).flatMap { try? ModelVersion(decoding: $0) }?.time ?? 0
-    }
-    return zip(times, all.map(\.id)).sorted(by: <).dropLast(Int(keptCount)).map(\.1).filter { !named.contains($0) }
+    return VersionOutline.versions(in: all, beyondNewest: keptCount).filter { !named.contains($0) }
   }
 }
 

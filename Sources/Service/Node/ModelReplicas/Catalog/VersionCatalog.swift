@@ -18,6 +18,7 @@ struct VersionCatalog {
     let key: Key
     /// The version without its files and message, to save memory.
     let version: ModelVersion
+    let outline: VersionOutline
     /// The beginning of each file's hash, and its size. Only a node with a limit needs them.
     let sizes: [(hash: Int, byteCount: UInt64)]
     let byteCount: UInt64
@@ -26,7 +27,7 @@ struct VersionCatalog {
     init(_ key: Key, _ version: ModelVersion, sizes: [(hash: Int, byteCount: UInt64)], standing: VersionTable.Standing)
     {
       var bare = version
-      (bare.files, bare.message) = ([], "")
+      (bare.files, bare.message, outline) = ([], "", VersionOutline(version))
       (self.key, self.version, self.sizes, byteCount, self.standing) = (key, bare, sizes, version.byteCount, standing)
     }
   }
@@ -40,6 +41,7 @@ struct VersionCatalog {
   private(set) var trash: [ExactText: TrashItem] = [:]
   /// How many versions pin each log, by its discovery key, and how many of them are in the trash.
   private var pinCounts: [Fixed32: (all: Int, deleted: Int)] = [:]
+  private(set) var contents = ContentCounts()
   private(set) var cursor = ViewCursor(VersionTable.range)
   /// The versions that have changed, and their drives.
   var changed = (ids: Set<VersionID>(), drives: Set<Fixed32>())
@@ -57,11 +59,16 @@ struct VersionCatalog {
   mutating func advance(in signed: Hyperbee, to length: UInt64, work: inout Int) throws -> Bool {
     var cursor = cursor
     defer { self.cursor = cursor }
+    let start = cursor.length
     return try cursor.advance(in: signed, to: length, work: &work) { key, value in
       let subject = VersionTable.subject(of: key)
       if let subject { changedNames.insert(ExactText(subject.name)) }
       switch subject {
-      case (let name, .version(let id))?: set(Key(name: ExactText(name), id: id), value)
+      case (let name, .version(let id))?:
+        let key = Key(name: ExactText(name), id: id)
+        let old = try items[key].flatMap { _ in try VersionTable(signed.at(start)).version(name, id) }
+        contents.count(old?.files ?? [], isInTrash: key.isInTrash, by: -1)
+        set(key, value)
       case (let name, .standing(let id))?:
         // A version's key sorts before the key of its `Standing`, so the item exists by now.
         let key = Key(name: ExactText(name), id: id)
@@ -83,9 +90,8 @@ struct VersionCatalog {
     let old = items.removeValue(forKey: key)
     if let old { index(old, by: -1) }
     guard let version = bytes.flatMap({ try? ModelVersion(decoding: $0) }) else { return }
-    let sizes = version.files.prefix(keepsSizes ? .max : 0).map { file in
-      (file.hash.bytes.prefix(8).reduce(0) { $0 &<< 8 | Int($1) }, file.byteCount)
-    }
+    contents.count(version.files, isInTrash: key.isInTrash, by: 1)
+    let sizes = version.files.prefix(keepsSizes ? .max : 0).map { ($0.shortHash, $0.byteCount) }
     let item = Item(key, version, sizes: sizes, standing: old?.standing ?? VersionTable.Standing())
     items[key] = item
     index(item, by: 1)

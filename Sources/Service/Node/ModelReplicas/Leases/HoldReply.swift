@@ -8,7 +8,7 @@ package struct HoldReply: Sendable, Equatable {
   package let needed: Int
   package let holders: [String]
   package let lacking: [String]
-  package let obstacle: String?
+  package internal(set) var obstacle: String?
   /// Whether the model has no other unfinished version. False in replies from earlier releases.
   var isAlone = false
 

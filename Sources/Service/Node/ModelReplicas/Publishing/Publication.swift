@@ -17,8 +17,8 @@ package struct Publication {
     package var tags: [String] = []
     /// False to publish a version without a parent, which starts a new history.
     package var hasParent = true
-    /// For a ``Mirror``, the upstream's branch names for the commit. These branches move to the new version, as do all
-    /// that pointed to the version it replaces.
+    /// For a ``Mirror``, the upstream's branch names for the commit. These branches move to the new version, unless a person has set them.
+    /// So do all that pointed to the version it replaces.
     package var upstreamNames: [String]?
 
     package init() {}
@@ -142,9 +142,15 @@ package struct Publication {
       let followers = try notes.refs(of: name).filter { $0.id == head }.map(\.name)
       for branch in Set(names + followers).subtracting([options.branch] + options.tags).sorted() {
         let present = try notes.ref(name, branch)
-        if present?.isTag != true, present?.id != id {
-          moves.append(ModelOperation.Move(branch, from: present?.id, to: id))
+        guard present?.isTag != true, present?.id != id else { continue }
+        if present != nil, !followers.contains(branch), case let hold = Mirror.hold(of: branch),
+          ModelOperation.flaw(ofRef: hold) == nil
+        {
+          guard try !notes.isHeld(name, branch) else { continue }
+          // This move changes nothing, but fails if a person sets the branch meanwhile.
+          if try notes.ref(name, hold) == nil { moves.append(ModelOperation.Move(hold, from: nil, to: nil)) }
         }
+        moves.append(ModelOperation.Move(branch, from: present?.id, to: id))
       }
     }
     for tag in Set(options.tags).sorted() {

@@ -25,9 +25,11 @@ struct RuleEnforcer {
 
   /// - Parameters:
   ///   - newest: the state with all that is not signed yet.
+  ///   - displaced: the versions that stay for now.
   ///   - time: milliseconds since 1970.
   mutating func operations(
-    _ catalog: VersionCatalog, signed: VersionTable, newest: VersionTable, time: UInt64, at now: UInt64
+    _ catalog: VersionCatalog, signed: VersionTable, newest: VersionTable, sparing displaced: DisplacedVersions,
+    time: UInt64, at now: UInt64
   ) throws -> [DatabaseOperation] {
     let present = try SettingTable(signed.bee).retention()
     if exchange(&setting, with: present) != present {
@@ -38,8 +40,9 @@ struct RuleEnforcer {
     var due: [DatabaseOperation] = []
     for key in Array(pending.prefix(Self.modelsPerStep)) {
       if case let name = key.text, let rule = rules.rule(for: name) {
+        let spared = displaced.ids
         let ids = try [signed, newest].map {
-          try rule.surplus(of: name, in: $0) { catalog.byID[$0]?.first?.version.time }
+          try rule.surplus(of: name, in: $0) { catalog.byID[$0]?.first?.outline }.filter { !spared.contains($0) }
         }
         if !ids[0].isEmpty { retry.names.insert(key) }
         let stillDue = try SettingTable(newest.bee).retention() == present ? Set(ids[1]) : []

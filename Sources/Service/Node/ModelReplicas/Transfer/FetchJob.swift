@@ -181,12 +181,15 @@ final class FetchJob {
     missingByteCount = min(missingByteCount + (try copy.missingByteCount()), 1 << 62)
   }
 
+  /// The beginning of the obstacle for a full disk.
+  static let lackOfRoom = "the disk lacks"
+
   private func checkRoom() throws {
     guard missingByteCount > 0, let folder = try? context.store.fileFolder(), let room = Room.spare(folder.store),
       room < missingByteCount
     else { return }
     isLacking = true
-    throw Obstacle("the disk lacks \((missingByteCount - room) >> 20 + 1) MiB")
+    throw Obstacle("\(Self.lackOfRoom) \((missingByteCount - room) >> 20 + 1) MiB")
   }
 
   // MARK: Contents

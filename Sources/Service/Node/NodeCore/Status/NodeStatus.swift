@@ -50,6 +50,9 @@ public struct NodeStatus: Sendable {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
     waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
+    for index in waits.indices where [.diskLow, .diskFull].contains(waits[index].knownReason) {
+      waits[index].text += StoreSpace.ending(trash: live?.copies?.trashByteCount)
+    }
     let admission = try node.admission(name)
     waits += programWaits(node, name)
     waits += divergence?.waits(otherMembers, name) ?? []

@@ -68,6 +68,7 @@ final class BranchUpdates: Sendable {
 
   /// Nil unless the branch follows the upstream.
   private func commit(of branch: NamedRevision) throws -> Mirrored? {
+    guard try !readerPool.now({ try $0.notes.isHeld(branch.name, branch.revision) }) else { return nil }
     if let pending = writer.snapshot(branch.name, branch.revision) { return try kept.commit(branch.name, pending) }
     let listing = try readerPool.now { registry in
       try registry.notes.ref(branch.name, branch.revision).map { try readerPool.listing(branch.name, $0.id, registry) }

@@ -14,7 +14,7 @@ struct MirrorEviction {
     let sizes: [Fixed32: UInt64]
     let isNewest: Bool
 
-    var isTagged: Bool { refs.contains(where: \.isTag) }
+    var isTagged: Bool { refs.contains { $0.isTag || Mirror.isHold($0.name) } }
     var isMain: Bool { refs.contains { $0.name == ModelOperation.main } }
   }
 

@@ -82,14 +82,15 @@ final class Mirrors: Sendable {
 
   private func lookUp(_ name: String, _ typed: String, _ need: Need, for request: HubRequest) throws -> Revision {
     let revision = typed == SignedRegistry.head ? ModelOperation.main : typed
-    var current = try writer.snapshot(name, revision).map { try kept.commit(name, $0) }
+    func isHeld() throws -> Bool { try readerPool.now { try $0.notes.isHeld(name, revision) } }
+    var current = try writer.snapshot(name, revision).flatMap { try isHeld() ? nil : kept.commit(name, $0) }
     do {
       if current == nil {
         let listing = try readerPool.listing(name, typed)
         guard let found = try kept.commit(name, of: listing) else { return .own(listing) }
         // Refresh only branches that were mirrored on demand. Tags, ids and branches set by hand stay as they are.
         guard listing.version.author == Mirror.author,
-          try readerPool.now({ try $0.notes.ref(name, revision)?.isTag == false })
+          try readerPool.now({ try $0.notes.ref(name, revision)?.isTag == false }), try !isHeld()
         else {
           return .mirrored(doubting(found))
         }

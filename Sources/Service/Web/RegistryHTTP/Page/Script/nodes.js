@@ -43,6 +43,7 @@ async function showNodes() {
 function memberCard(state, node, waits) {
   const log = state.logs.find(({ key }) => key === node.key)
   const isOwn = node === ownNode(state)
+  const space = isOwn && state.space
   const silence = node.presence === 'silent' && node.silence ? ' for ' + duration(node.silence) : ''
   const peer = (state.peers || []).find(({ peer }) => peer.split('@')[0] === node.rpcKey)
   const listening = (state.listening || []).join(', ')
@@ -56,7 +57,10 @@ function memberCard(state, node, waits) {
       ['Listens on', isOwn && listening !== address && listening],
       ['Connection', peer && !(peer.connected && address) && named(state, peer.state)],
       ['Free space', isOwn && state.freeBytes !== undefined && size(state.freeBytes)],
-      ['Store', isOwn && state.storeBytes !== undefined && size(state.storeBytes)],
+      ['Store', space && size(space.database + space.files + space.uploads)],
+      ['Large files', space && space.files > 0 && size(space.files)],
+      ['Unfinished uploads', space && space.uploads > 0 && size(space.uploads)],
+      ['Trash', space && Boolean(space.trash) && 'up to ' + size(Number(space.trash))],
       ['Log', log && counted(log.length, 'entry', 'entries') +
         (log.percent < 100 ? `, ${log.percent} % are here` : '')],
       ['Waits for', !isOwn &&

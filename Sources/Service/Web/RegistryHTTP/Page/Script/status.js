@@ -25,8 +25,8 @@
  * @property {string[]} [listening]
  * @property {string[]} [addresses] Those that the node advertises.
  * @property {{ peer: string, connected: boolean, state: string }[]} [peers] Named `KEY@ADDRESS`, or `KEY`.
- * @property {number} [storeBytes]
  * @property {number} [freeBytes]
+ * @property {{ database: number, files: number, uploads: number, trash: number | null }} [space]
  * @property {{ refused: number, replaced: number }} [conflicts]
  * @property {unknown} [copies]
  */
