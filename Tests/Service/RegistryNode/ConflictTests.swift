@@ -194,6 +194,28 @@ import Testing
     #expect(try kinds(cluster, merge(["x": 1, "y": 1]), merge(["x": 2])) == ["replaced"])
     cluster.call(at: 0, [merge(["y": 99])])
     try join(cluster)
+    #expect(try repairedValues(cluster) == [["x": 1, "y": 99]])
+  }
+
+  @Test func aRepairBringsBackAClearedStructWhole() throws {
+    let schema = """
+      {"namespace": "test",
+       "types": [
+        {"name": "place", "fields": [
+          {"name": "street", "type": "string", "required": true}, {"name": "city", "type": "string", "required": true}]},
+        {"name": "row", "fields": [{"name": "id", "type": "uint", "required": true}, {"name": "more", "type": "@test/place"}]}],
+       "collections": [{"name": "row", "schema": "@test/row", "key": ["id"]}]}
+      """
+    let cluster = try cluster(
+      seed: 12, of: Definition(Description(JSON(parsing: schema), name: "test.json"), after: nil))
+    func merge(_ more: JSON) -> (String, JSON) { ("patch-row", ["id": 1, ".merge": ["more": more]]) }
+    cluster.call(at: 0, "put-row", ["id": 1, "more": ["street": "S", "city": "X"]])
+    #expect(try kinds(cluster, merge(["city": "Y"]), merge(nil)) == ["replaced"])
+    #expect(try repairedValues(cluster) == [["street": "S", "city": "Y"]])
+  }
+
+  /// The field `more` in the requests that repair all conflicts.
+  private func repairedValues(_ cluster: MemoryCluster) throws -> [JSON?] {
     let order = try order(at: cluster.members[0])
     var values: [JSON?] = []
     var repairs = RepairRequests(order.view) { values += try $0.map { try $0.json()["record"]?["more"] } }
@@ -202,7 +224,7 @@ import Testing
       for mark in finding.marks { try repairs.add(try #require(try finder.conflict(at: mark))) }
     }
     try repairs.finish()
-    #expect(values == [["x": 1, "y": 99]])
+    return values
   }
 
   @Test func aProgramLosesToAPutButReplacesNothing() throws {
