@@ -298,7 +298,7 @@ package final class ReplicaManager {
     var displaced = try displaced ?? DisplacedVersions(storedAt: node)
     let (clocks, length) = (heartbeats.clocks(at: now), catalog.cursor.length)
     let released = try displaced.step(models, of: node, at: now) {
-      ages.length < length ? nil : ages.age(of: $0.bytes, clocks, at: now)
+      ages.length < length ? nil : ages.age(of: $0?.bytes ?? [], clocks, at: now)
     }
     self.displaced = displaced
     rules.noteChanges(of: Set(released.flatMap { catalog.byID[$0] ?? [] }.map(\.key.name)))

@@ -8,10 +8,18 @@ package enum NamePrefix {
   /// - Parameter names: those that exist.
   package static func warning(of prefix: String, names: [String]) -> String? {
     guard !names.contains(where: { $0.utf8.starts(with: prefix.utf8) }) else { return nil }
-    let plain = plain(prefix)
+    var plain = plain(prefix)
+    // An address goes on after the name, and a reference has a tag there.
+    if let name = names.filter({ plain.hasPrefix($0 + "/") || plain.hasPrefix($0 + ":") }).max(by: {
+      $0.count < $1.count
+    }) {
+      plain = name
+    }
     let ofDataSets = dataSet(plain)
     let meant = ofDataSets ?? plain
-    let stored = [meant, HubName.name(of: meant, isDataSet: meant.contains("/"))].lazy.compactMap { start in
+    // The beginning of a data set's name may as well be that of future models.
+    let asDataSet = HubName.name(of: meant, isDataSet: meant.contains("/"))
+    let stored = ([meant] + (names.contains(asDataSet) ? [asDataSet] : [])).lazy.compactMap { start in
       names.first { $0.lowercased().utf8.starts(with: start.lowercased().utf8) }
         .map { String(decoding: $0.utf8.prefix(start.utf8.count), as: UTF8.self) }
     }
@@ -43,7 +51,7 @@ package enum NamePrefix {
   private static func dataSet(_ prefix: String) -> String? {
     let parts = prefix.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     if parts.count > 2, parts[1] == "dataset" { return ([parts[0], "datasets"] + parts[2...]).joined(separator: "/") }
-    guard parts.count > 1, parts[0] == "datasets", parts[1] != "datasets" else { return nil }
+    guard parts.count > 1, parts[0].lowercased() == "datasets", parts[1] != "datasets" else { return nil }
     return "\(parts[1].isEmpty ? "OWNER" : parts[1])/datasets/" + parts.dropFirst(2).joined(separator: "/")
   }
 }

@@ -66,7 +66,7 @@ struct CommitHandler {
     }
     if visibility == "private" {
       request.warn(
-        "private means the whole registry: every member, and everyone with a token or key for it, can read \(HubName.id(of: name)), "
+        "private means the whole registry: every member, and everyone with a token or key for it, can read every model, "
           + "since a prefix limits only writes")
     } else if request.isPrivate, body["visibility"] == "public" {
       request.warn("all models of this registry are private")

@@ -169,7 +169,9 @@ extension SignedRegistry {
     return try refs(notes) != member.current { try refs(VersionTable($0.records.bee)) }
   }
 
-  static func inTrash(_ text: String) -> String { "\(text) is in the trash; \(undeleting(text))" }
+  static func inTrash(_ text: String, newName: String? = nil) -> String {
+    "\(text) is in the trash; \(undeleting(text, as: newName))"
+  }
 
   /// What git calls the default branch.
   static let head = "HEAD"
@@ -191,7 +193,9 @@ extension SignedRegistry {
     try require(name)
     if revision == Self.head { return try resolve(name, ModelOperation.main) }
     if let id = try? id(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
-    if let text = textInTrash(name, revision) { throw HubError.noRevision(Self.inTrash(text)) }
+    if let (text, newName) = findInTrash(name, revision) {
+      throw HubError.noRevision(Self.inTrash(text, newName: newName))
+    }
     guard try notes.refs(of: name).isEmpty else {
       throw HubError.noRevision("\(name) has no branch, tag or version \(revision)")
     }

@@ -199,7 +199,9 @@ package struct SignedRegistry {
     if let id = try ref(name, revision) { return id }
     let found = try ids(of: name, beginning: revision)
     if found.count == 1 { return found[0] }
-    if found.isEmpty, let text = textInTrash(name, revision) { throw ModelFailure.inTrash(text) }
+    if found.isEmpty, let (text, newName) = findInTrash(name, revision) {
+      throw ModelFailure.inTrash(text, newName: newName)
+    }
     guard try notes.has(name) else { throw try noVersions(name) }
     throw found.isEmpty ? ModelFailure.noRevision(revision, of: name) : .ambiguousRevision(revision, of: name)
   }
@@ -220,9 +222,13 @@ package struct SignedRegistry {
   }
 
   /// The `NAME@REVISION` under which the trash has a version of a model, which may have been renamed since.
-  package func textInTrash(_ name: String, _ revision: String) -> String? {
+  ///
+  /// - Returns: with the present name, if the version would otherwise come back to another model of the former name.
+  package func findInTrash(_ name: String, _ revision: String) -> (text: String, newName: String?)? {
     let names = [name] + ((try? notes.formerNames(of: name)) ?? [])
-    return names.first { (try? trash(of: $0, revision))?.isEmpty == false }.map { "\($0)@\(revision)" }
+    return names.first { (try? trash(of: $0, revision))?.isEmpty == false }.map {
+      ("\($0)@\(revision)", $0.isExactly(name) || (try? entries.get($0)) == nil ? nil : name)
+    }
   }
 
   /// The version that stands for a deletion in lists: that of `main`, or else the newest.
@@ -274,8 +280,9 @@ package struct SignedRegistry {
     return going.reduce(0) { staying.contains($1.key) ? $0 : min($0 + $1.value, 1 << 62) }
   }
 
-  package static func undeleting(_ text: String) -> String {
-    "`hc-drive undelete \(SafeText.word(text))` brings it back"
+  package static func undeleting(_ text: String, as newName: String? = nil) -> String {
+    let option = newName.map { " --as " + SafeText.word($0) } ?? ""
+    return "`hc-drive undelete\(option) \(SafeText.word(text))` brings it back"
   }
 
   package static func pinning(_ name: String) -> String {

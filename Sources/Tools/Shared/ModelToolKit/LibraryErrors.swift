@@ -76,7 +76,8 @@ extension ModelFailure: ToolErrorConvertible {
         hint: "it may be another registry; `registry-admin key base` on a node prints the key for --base")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
-    case .inTrash(let text): ToolError(.negative, "\(text) is in the trash", hint: SignedRegistry.undeleting(text))
+    case .inTrash(let text, let newName):
+      ToolError(.negative, "\(text) is in the trash", hint: SignedRegistry.undeleting(text, as: newName))
     case .noVersions(let name): ToolError(.negative, "\(name) has no versions", hint: SignedRegistry.pinning(name))
     case .noRevision(let revision, let name):
       ToolError(.negative, "\(name) has no branch, tag or version \(revision)", hint: listing(name))

@@ -58,7 +58,13 @@ struct DeleteCommand: ParsableCommand {
   }
 
   private func refuseBranch(of id: VersionID, _ name: String, _ signed: SignedRegistry) throws {
-    guard let branch = try signed.notes.refs(of: name).first(where: { $0.id == id && !$0.isTag }) else { return }
+    // A hold moves with its branch.
+    let isMirror = try signed.notes.isMirror(name)
+    guard
+      let branch = try signed.notes.refs(of: name).first(where: {
+        $0.id == id && !$0.isTag && (!isMirror || !Mirror.isHold($0.name))
+      })
+    else { return }
     throw ToolError(
       .refused, "the branch \(branch.name) names \(name)@\(id.short)",
       hint: "move it first: `hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))`")

@@ -75,7 +75,8 @@ struct TagCommand: ParsableCommand {
 
   static func givingBack(_ name: String, _ branch: String) -> String {
     let hold = SafeText.word(Mirror.hold(of: branch))
-    return "`hc-drive tag --delete \(SafeText.word(name)) \(hold)` lets it follow the upstream again"
+    return
+      "`hc-drive tag --delete \(SafeText.word(name)) \(hold)` gives it back to the upstream, from the next refresh or mirror command on"
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.

@@ -80,7 +80,8 @@ extension NodeReport {
         lost.map {
           "`registry-admin rotate \(options.text($0.key)) \(key)` puts it in place of the silent member of that name"
         }
-        ?? "`registry-admin add-writer \(key)` adds it"
+        ?? (status.members.contains { $0.key == node.key } ? "it was removed; " : "")
+        + "`registry-admin add-writer \(key)` adds it"
       table.add("waits to join", advise("\(key): \(advice)"))
     }
     for problem in status.memberProblems { table.add("problem", advise(problem.text)) }

@@ -63,12 +63,14 @@ func files(in folder: String) -> [String] {
     #expect(help.values.contains { !$0.isEmpty })
     for (verb, flags) in help {
       // hypertools(7) describes the other spellings.
-      for (flag, takesValue) in flags where options.otherSpellings[verb]?.contains(flag) != true {
+      for flag in flags.keys where options.otherSpellings[verb]?.contains(flag) != true {
         guard let item = page[flag] else {
           Issue.record("OPTIONS of \(tool).1 lacks --\(flag) of \(verb)")
           continue
         }
         #expect(item.isGeneral || item.verbs.contains(verb), "OPTIONS of \(tool).1 gives \(verb) no --\(flag)")
+        // A flag of one verb may be an option of another.
+        let takesValue = help.values.contains { $0[flag] == true }
         if flag.count > 1 { #expect(item.takesValue == takesValue, "the value of --\(flag) in \(tool).1") }
       }
     }

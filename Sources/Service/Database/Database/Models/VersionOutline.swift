@@ -4,14 +4,13 @@ import HypercoreCrypto
 
 /// What counting the newest versions of a model must know of each.
 ///
-/// Hub clients send a large folder as several commits, and number them in the first line of the message: `TITLE`,
+/// Hub clients send a large folder as several commits, and append a number to the user's message: `TITLE`,
 /// `TITLE (part 2)` …, or for a data set `TITLE (part 00000-of-00002)` …. These *parts* count as one upload.
 package struct VersionOutline {
-  /// How many other commits may lie between two parts.
-  private static let longestGap = 64
+  /// How many uploads with the same author and title may be under way at a time.
+  private static let overlapCount = 64
 
   private var time: UInt64 = 0
-  private var parent: VersionID?
   /// The hash of the author and the title.
   private var series: Fixed32?
   private var part: UInt64 = 1
@@ -20,14 +19,21 @@ package struct VersionOutline {
   package init(_ version: ModelVersion?) {
     guard let version else { return }
     var title = version.message.prefix { !$0.isNewline }
-    if title.hasSuffix(")"), let start = title.lastIndex(of: "("), title[start...].hasPrefix("(part "),
-      case let words = title[start...].dropFirst(6).dropLast().split(separator: "-"),
-      words.count == 1 || words.count == 3 && words[1] == "of", let number = UInt64(words[0])
-    {
-      (title, part) = (title[..<start].dropLast(), number)
+    // The message may have several lines, and a description may follow it.
+    if let found = version.message.split(whereSeparator: \.isNewline).lazy.compactMap(Self.part(in:)).first {
+      part = found.number
+      if found.start < title.endIndex { title = title[..<found.start] }
     }
-    (time, parent) = (version.time, version.parent)
-    series = Blake2b.hash([Array("\(version.author)\n\(title)".utf8)])
+    while title.last == " " { title.removeLast() }
+    (time, series) = (version.time, Blake2b.hash([Array("\(version.author)\n\(title)".utf8)]))
+  }
+
+  private static func part(in line: Substring) -> (number: UInt64, start: String.Index)? {
+    guard line.hasSuffix(")"), let start = line.lastIndex(of: "("), line[start...].hasPrefix("(part "),
+      case let words = line[start...].dropFirst(6).dropLast().split(separator: "-"),
+      words.count == 1 || words.count == 3 && words[1] == "of"
+    else { return nil }
+    return UInt64(words[0]).map { ($0, start) }
   }
 
   /// The versions that belong to none of the newest `count` uploads, the oldest first.
@@ -35,20 +41,19 @@ package struct VersionOutline {
     // A version's time is always later than its parent's, whatever the publisher's clock shows.
     let ids = all.map { ($1.time, $0) }.sorted(by: <).map(\.1)
     var (firstParts, kept) = ([VersionID: VersionID](), Set<VersionID>())
-    for id in ids { firstParts[id] = all[id]?.previousPart(in: all).flatMap { firstParts[$0] } ?? id }
+    var uploads: [Fixed32: [(first: VersionID, lastPart: UInt64)]] = [:]
+    for id in ids {
+      guard let series = all[id]?.series, let part = all[id]?.part else { continue }
+      // A part that changes no file leaves no version, so numbers may be missing.
+      if let index = uploads[series]?.suffix(overlapCount).lastIndex(where: { $0.lastPart < part }) {
+        uploads[series]?[index].lastPart = part
+        firstParts[id] = uploads[series]?[index].first
+      } else {
+        uploads[series, default: []].append((id, part))
+      }
+    }
     for id in ids.reversed() where kept.count < count { kept.insert(firstParts[id] ?? id) }
     return ids.filter { !kept.contains(firstParts[$0] ?? $0) }
-  }
-
-  /// The nearest ancestor of the same series, if its number is lower. A part that changes no file leaves no version.
-  private func previousPart(in all: [VersionID: VersionOutline]) -> VersionID? {
-    var next = parent
-    for _ in 0...Self.longestGap {
-      guard let id = next, let ancestor = all[id] else { break }
-      if ancestor.series == series { return ancestor.part < part ? id : nil }
-      next = ancestor.parent
-    }
-    return nil
   }
 }
 

@@ -67,7 +67,7 @@ struct VersionCatalog {
       case (let name, .version(let id))?:
         let key = Key(name: ExactText(name), id: id)
         let old = try items[key].flatMap { _ in try VersionTable(signed.at(start)).version(name, id) }
-        contents.count(old?.files ?? [], isInTrash: key.isInTrash, by: -1)
+        if let old { contents.count(old, isInTrash: key.isInTrash, by: -1) }
         set(key, value)
       case (let name, .standing(let id))?:
         // A version's key sorts before the key of its `Standing`, so the item exists by now.
@@ -90,7 +90,7 @@ struct VersionCatalog {
     let old = items.removeValue(forKey: key)
     if let old { index(old, by: -1) }
     guard let version = bytes.flatMap({ try? ModelVersion(decoding: $0) }) else { return }
-    contents.count(version.files, isInTrash: key.isInTrash, by: 1)
+    contents.count(version, isInTrash: key.isInTrash, by: 1)
     let sizes = version.files.prefix(keepsSizes ? .max : 0).map { ($0.shortHash, $0.byteCount) }
     let item = Item(key, version, sizes: sizes, standing: old?.standing ?? VersionTable.Standing())
     items[key] = item

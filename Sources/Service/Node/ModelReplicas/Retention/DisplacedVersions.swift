@@ -13,7 +13,8 @@ import Registry
 /// retention rules spare it for a day.
 ///
 /// A commit moves a branch to an unfinished version, and a promotion or rollback to a finished one. The view keeps no
-/// record of that, so each node reads it from the view's blocks, and stores what it has found.
+/// record of that, so each node reads it from the view's blocks, and stores what it has found. A node that could not
+/// read some blocks leaves the versions of that time to the other members for a day.
 package struct DisplacedVersions {
   private static let key = "hypertools/displaced"
   private static let milliseconds = TimeScale.scaled(UInt64(24 * 3_600_000))
@@ -23,6 +24,8 @@ package struct DisplacedVersions {
 
   /// By the key of the branch's note.
   private var byBranch: [[UInt8]: VersionID] = [:]
+  /// The time of the newest version when the node last skipped blocks; 0 if that is more than a day ago.
+  private var skippedTime: UInt64 = 0
   /// The length of the view up to which changes have been read.
   private(set) var length: UInt64 = 0
   /// Counts forced replacements of the indexers, which can undo signed changes; nil before the first read.
@@ -31,6 +34,9 @@ package struct DisplacedVersions {
   private(set) var nextDeadline: UInt64?
 
   package var ids: Set<VersionID> { Set(byBranch.values) }
+
+  /// Whether the node cannot know if a version was displaced.
+  func mayInclude(_ version: ModelVersion) -> Bool { skippedTime > 0 && version.time <= skippedTime }
 
   /// What the node of a store has found so far.
   init(storedAt node: RegistryNode) throws {
@@ -41,20 +47,27 @@ package struct DisplacedVersions {
   package init(of node: RegistryNode) throws {
     try self.init(storedAt: node)
     guard case let bee = node.records.bee, try !VersionTable(bee).isEmpty() else { return }
-    try read(bee, upTo: bee.log.length, node.base.view(RegistryView.name).cut, of: node, count: .max)
+    _ = try skip(upTo: bee.log.length, node.base.view(RegistryView.name).cut, of: node)
+    try read(bee, upTo: bee.log.length, count: .max)
   }
 
   /// Reads some more changes of the signed view, and forgets the versions whose day is over.
   ///
-  /// - Parameter age: for how long no branch or tag has left a version; nil if that is not known yet.
+  /// - Parameter age: for how long no branch or tag has left a version, or without one, for how long the node has seen
+  ///   all changes; nil if that is not known yet.
   /// - Returns: the versions that are no longer spared.
   mutating func step(
-    _ models: SignedModels, of node: RegistryNode, at now: UInt64, age: (VersionID) -> UInt64?
+    _ models: SignedModels, of node: RegistryNode, at now: UInt64, age: (VersionID?) -> UInt64?
   ) throws -> Set<VersionID> {
     nextDeadline = nil
     guard let bee = models.notes?.bee, case let (before, end) = (ids, models.catalog.cursor.length) else { return [] }
+    let oldTime = skippedTime
+    // The first version of a registry has displaced nothing.
+    if skip(upTo: end, models.cut, of: node), models.catalog.items.count > 1 {
+      skippedTime = models.catalog.items.values.map(\.version.time).max() ?? 0
+    }
     do {
-      try bee.log.reading { try read(bee, upTo: end, models.cut, of: node, count: Self.blocksPerStep) }
+      try bee.log.reading { try read(bee, upTo: end, count: Self.blocksPerStep) }
       if length < end { nextDeadline = now }
     } catch is LogError {
       // After a fast-forward, the missing blocks of the view arrive without being requested here.
@@ -64,19 +77,35 @@ package struct DisplacedVersions {
       let rest = models.catalog.byID[id] == nil ? 0 : Self.milliseconds - min(Self.milliseconds, age(id) ?? 0)
       if rest == 0 { byBranch[branch] = nil } else { nextDeadline = min(nextDeadline ?? .max, now + rest) }
     }
+    var released = before
+    if skippedTime > 0, case let rest = Self.milliseconds - min(Self.milliseconds, age(nil) ?? 0) {
+      if rest > 0 {
+        nextDeadline = min(nextDeadline ?? .max, now + rest)
+      } else {
+        (skippedTime, released) = (0, Set(models.catalog.byID.keys))
+      }
+    }
     // After a save is lost, the same blocks are read again.
-    if saved.byBranch != byBranch || length >= saved.length + Self.blocksPerSave {
+    if saved.byBranch != byBranch || skippedTime != oldTime || length >= saved.length + Self.blocksPerSave {
       saved = (byBranch, length)
       try? node.store.write(durability: .relaxed) { try node.keep(self, as: Self.key) }
     }
-    return before.subtracting(ids)
+    return released.subtracting(ids)
   }
 
-  private mutating func read(_ bee: Hyperbee, upTo end: UInt64, _ cut: Cut, of node: RegistryNode, count: Int) throws {
+  /// Goes to the next block to read.
+  ///
+  /// - Returns: whether that leaves out blocks that were never read.
+  private mutating func skip(upTo end: UInt64, _ cut: Cut, of node: RegistryNode) -> Bool {
+    let old = max(length, 1)
     if case let present = node.base.info.encryptionLength, exchange(&replacementCount, with: present) != present {
       length = end - min(end, Self.lookBackCount)
     }
     length = max(length, min(max(cut.state, 1), end))
+    return length > old
+  }
+
+  private mutating func read(_ bee: Hyperbee, upTo end: UInt64, count: Int) throws {
     for sequence in (min(length, end)..<end).prefix(count) {
       let entry = try bee.get(sequence: sequence)
       if entry.key.starts(with: VersionTable.range.gt ?? []),
@@ -94,7 +123,7 @@ package struct DisplacedVersions {
 
 extension DisplacedVersions: CompactCodable {
   package func encode(into writer: inout Writer) {
-    for number in [length, replacementCount ?? 0, UInt64(byBranch.count)] { writer.uint(number) }
+    for number in [length, replacementCount ?? 0, skippedTime, UInt64(byBranch.count)] { writer.uint(number) }
     for (branch, id) in byBranch.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
       writer.buffer(branch)
       writer.value(id)
@@ -104,6 +133,7 @@ extension DisplacedVersions: CompactCodable {
   package init(from reader: inout Reader) throws(DecodingError) {
     length = try reader.uint()
     replacementCount = try reader.uint()
+    skippedTime = try reader.uint()
     for _ in 0..<(try reader.count()) {
       let branch = try reader.buffer()
       byBranch[branch] = try reader.value(VersionID.self)

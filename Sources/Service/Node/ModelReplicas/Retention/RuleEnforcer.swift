@@ -42,7 +42,9 @@ struct RuleEnforcer {
       if case let name = key.text, let rule = rules.rule(for: name) {
         let spared = displaced.ids
         let ids = try [signed, newest].map {
-          try rule.surplus(of: name, in: $0) { catalog.byID[$0]?.first?.outline }.filter { !spared.contains($0) }
+          try rule.surplus(of: name, in: $0) { catalog.byID[$0]?.first?.outline }.filter { id in
+            !spared.contains(id) && catalog.byID[id]?.first.map { displaced.mayInclude($0.version) } != true
+          }
         }
         if !ids[0].isEmpty { retry.names.insert(key) }
         let stillDue = try SettingTable(newest.bee).retention() == present ? Set(ids[1]) : []

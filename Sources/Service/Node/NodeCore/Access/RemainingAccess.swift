@@ -145,7 +145,7 @@ package struct RemainingAccess {
     for wait in live?.secretWaits ?? [] { add(.clusterSecret, wait.sentence) }
     add(
       .clusterSecret,
-      "if the removed node has the present --cluster-secret, it can join again: make a new one, and copy it to all "
+      "if the removed node has the present --cluster-secret, it can join again: make a new one at one node, and copy it to all "
         + "remaining nodes, which need no restart",
       // A container gets the file from outside, and cannot write it.
       all: file.flatMap { access($0, W_OK) == 0 ? ["openssl rand -hex 32 >\(SafeText.word($0))"] : nil } ?? [])

@@ -13,7 +13,7 @@ struct RemovalWatch {
   mutating func tick(_ host: NodeHost) {
     let new = host.gate.roster.removed.subtracting(exchange(&known, with: host.gate.roster.removed))
     guard !new.isEmpty, var live = try? host.status().live else { return }
-    for (key, member) in (try? host.node.members()) ?? [] where member.isRemoved {
+    for (key, member) in (try? host.node.members()) ?? [] where member.isRemoved && key != host.node.localKey {
       guard let card = host.driver.card(of: key), new.contains(card.server) else { continue }
       live.permittedWriters = host.driver.hasOwnPermission(card) ? [key] : []
       let access = try? host.node.base.reading { RemainingAccess(of: key, at: host.node, live, readsLog: false) }

@@ -8,7 +8,8 @@ package struct QuotedCommands: Sendable {
   /// Commands that begin like this use no store, make a new one, or are only mentioned.
   private static let unrelated = [
     "registry-admin make-token", "registry-admin snapshots", "registry-admin restore",
-    "registry-admin schema build", "registry-admin schema infer", "hc-log cat --", "hc-log export", "hc-log import",
+    "registry-admin schema build", "registry-admin schema infer", "hc-log cat --oplog", "hc-log cat --range",
+    "hc-log export", "hc-log import",
     "hc-drive serve", "hdb-view apply", "ab-linearize read", "rpc-call --make-identity",
     "rpc-call --server",
   ]

@@ -1,6 +1,5 @@
 public import ArgumentParser
 import ByteCoding
-import ToolKit
 
 /// Which DHT is meant: `none`, `public`, or some of its nodes.
 public enum DHTChoice: ExpressibleByArgument, Hashable, Sendable {
@@ -15,9 +14,13 @@ public enum DHTChoice: ExpressibleByArgument, Hashable, Sendable {
     case "none": self = .nobody
     case "public": self = .public
     default:
-      let words = ServerLists.servers(in: argument)
+      let lists = argument.split(separator: ",", omittingEmptySubsequences: false).map {
+        $0.split(whereSeparator: \.isWhitespace)
+      }
+      let words = lists.joined().map(String.init)
       let nodes = words.compactMap { HostArgument(argument: $0) }
-      guard !nodes.isEmpty, nodes.count == words.count, !nodes.contains(where: { $0.port == 0 }) else { return nil }
+      guard !lists.contains(where: \.isEmpty), nodes.count == words.count, !nodes.contains(where: { $0.port == 0 })
+      else { return nil }
       self = .nodes(nodes)
     }
   }
