@@ -14,13 +14,9 @@ public enum DHTChoice: ExpressibleByArgument, Hashable, Sendable {
     case "none": self = .nobody
     case "public": self = .public
     default:
-      let lists = argument.split(separator: ",", omittingEmptySubsequences: false).map {
-        $0.split(whereSeparator: \.isWhitespace)
-      }
-      let words = lists.joined().map(String.init)
-      let nodes = words.compactMap { HostArgument(argument: $0) }
-      guard !lists.contains(where: \.isEmpty), nodes.count == words.count, !nodes.contains(where: { $0.port == 0 })
-      else { return nil }
+      let words = argument.split(separator: ",", omittingEmptySubsequences: false)
+      let nodes = words.compactMap { HostArgument(argument: String($0)) }
+      guard nodes.count == words.count, !nodes.contains(where: { $0.port == 0 }) else { return nil }
       self = .nodes(nodes)
     }
   }
