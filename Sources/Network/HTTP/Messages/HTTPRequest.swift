@@ -6,6 +6,8 @@ public struct HTTPRequest: Sendable {
   public var target: String
   public var fields: HTTPFields
   public var body: [UInt8]
+  /// Whether it came as HTTP/1.0.
+  package var isOld = false
 
   public init(_ method: String, _ target: String, _ fields: HTTPFields = [:], body: [UInt8] = []) {
     self.method = method

@@ -38,7 +38,9 @@ struct RequestHead {
     // The decoder reads nothing after a request that asks for another protocol.
     isLast = !head.isKeepAlive || head.method == .CONNECT || fields["Upgrade"] != nil
     waitsForContinue = !isOld && bodyByteCount != 0 && items("Expect").contains("100-continue")
-    request = HTTPRequest(head.method.rawValue, head.uri, fields)
+    var request = HTTPRequest(head.method.rawValue, head.uri, fields)
+    request.isOld = isOld
+    self.request = request
   }
 
   private static func checkSize(

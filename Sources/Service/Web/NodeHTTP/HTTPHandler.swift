@@ -12,7 +12,7 @@ import Transport
 
 /// Answers HTTP requests with calls to the registry. Requests that arrive together run as one batch, like RPC calls.
 final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
-  private var router: Router
+  private let router: Router
   private let access: Access
   private let hub: Hub
   private let host: NodeHost

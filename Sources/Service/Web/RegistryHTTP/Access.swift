@@ -108,9 +108,10 @@ public struct Access: Sendable {
     let isOwn = place.port == port.number.load(ordering: .relaxed)
     if hasTLS { return isOwn ? address.text : asked + address.path }
     let isTunnel = place.isLocal && ![80, 443, address.origin.port].contains(place.port)
+    // No client of a hub speaks HTTP/1.0, but a bare `proxy_pass` of nginx does.
     let isProxied =
       ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"]
-      .contains { request.fields[$0] != nil } || ownPath(request.target) != request.target
+      .contains { request.fields[$0] != nil } || ownPath(request.target) != request.target || request.isOld
     return !isProxied && (isOwn && place.port != 80 || isTunnel) ? asked : address.text
   }
 

@@ -6,17 +6,19 @@ import JSON
 package import QueryIndex
 import Registry
 import RegistryNode
+import Synchronization
 
 /// Decides what to do for a request. See the module's head comment.
 public struct Router: Sendable {
   /// Gives the query index of the view at a length, if there is one.
   package typealias IndexSource = @Sendable (UInt64) -> QueryIndex?
 
+  private final class Proxy: Sendable { let choice = Mutex(ProxyChoice()) }
+
   package var index: IndexSource?
   package var mirrorFigures: @Sendable () -> MirrorFigures? = { nil }
   package var conflicts: @Sendable () -> ConflictIndex? = { nil }
-  /// Whether a request has had the header `X-Sticky`; see ``note(_:)``.
-  private var isSticky = false
+  private let proxy = Proxy()
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
@@ -30,11 +32,10 @@ public struct Router: Sendable {
     self.observer = observer
   }
 
-  /// Call it for each request, also for those of the hub.
-  ///
-  /// An upload must stay at one node, and a proxy does not remember which one it has used. So it marks its requests, and
-  /// finds that node again by `/ready?sticky`, which a node fails from its start until it gets such a request.
-  package mutating func note(_ head: HTTPRequest) { isSticky = isSticky || head.fields["X-Sticky"] != nil }
+  /// Call it for each request, also for those of the hub; see ``ProxyChoice``.
+  package func note(_ head: HTTPRequest) {
+    if head.fields["X-Sticky"] != nil { proxy.choice.withLock { $0.mark(at: .now) } }
+  }
 
   /// The definition at hand may be out of date, or need blocks that are not here yet. So the node is asked for it before
   /// a request is refused because of it.
@@ -182,11 +183,13 @@ public struct Router: Sendable {
 
   /// Many load balancers can send neither a token nor a name.
   private func readiness(_ request: HTTPRequest, _ target: RequestTarget) -> Step {
-    if !isSticky, target.parameters.contains(where: { $0.name == "sticky" }) { return .answer(Health.unused) }
+    let needsChoice = target.parameters.contains { $0.name == "sticky" }
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
     let needsReplicas = target.parameters.contains { $0.name == "replicas" }
-    return .report("http-ready") { [observer] _ in
-      Health.readiness(try observer.status(), needsReplicas: needsReplicas, withDetails: mayRead)
+    return .report("http-ready") { [observer, proxy] _ in
+      let answer = Health.readiness(try observer.status(), needsReplicas: needsReplicas, withDetails: mayRead)
+      guard needsChoice else { return answer }
+      return proxy.choice.withLock { $0.check(isReady: answer.status == .ok, at: .now) } ? answer : Health.unused
     }
   }
 

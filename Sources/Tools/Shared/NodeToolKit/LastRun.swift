@@ -16,6 +16,8 @@ package struct LastRun {
   private static let ofWriters = ["--allow-write", "--admin", "--rights", "--open-write"]
   /// Stands for the unknown options of the node whose backup was restored.
   private static let restored = "--restored"
+  /// Stands for a node that `start` has set up, but that has not served yet.
+  private static let created = "--created"
 
   package init(directory: String) { path = directory + "/node.last-run" }
 
@@ -26,9 +28,15 @@ package struct LastRun {
 
   package func confirm() { rename(path + ".next", path) }
 
-  package func recordRestore() {
+  package func recordRestore() { record(mark: Self.restored) }
+
+  package func recordCreation() { record(mark: Self.created) }
+
+  package var isCreation: Bool { (try? OptionList(file: path))?.names == [Self.created] }
+
+  private func record(mark: String) {
     var list = OptionList()
-    list.append(Self.restored, nil)
+    list.append(mark, nil)
     write(list, to: path)
   }
 
@@ -36,7 +44,7 @@ package struct LastRun {
   ///
   /// - Parameter known: names whose change the user has been told of.
   package func losses(in options: OptionList, except known: [String] = []) -> [String] {
-    guard let last = try? OptionList(file: path) else { return [] }
+    guard let last = try? OptionList(file: path), last.names != [Self.created] else { return [] }
     let (present, namesWriters) = (Self.watched(options), Self.ofWriters.contains(where: options.names.contains))
     if last.names == [Self.restored] {
       let lacking =

@@ -39,7 +39,9 @@ struct StartCommand: ParsableCommand {
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
-    let before = NodeRole(in: location)
+    let (before, lastRun) = (NodeRole(in: location), LastRun(directory: directory))
+    // An earlier start may have set the store up, and then failed.
+    let isNew = before == nil || lastRun.isCreation
     let saved = try SavedOptions(
       directory: directory, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])),
       dropped: dropped, hasDatabase: before != nil)
@@ -70,6 +72,7 @@ struct StartCommand: ParsableCommand {
       node = BackgroundNode(running: running, directory: directory, serverKey: key)
     } else {
       if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
+      if before == nil, !waitsForCluster { lastRun.recordCreation() }
       let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
       let awaitsDHT = command.listen.contains { $0.address == .dht }
       node = try saved.saving {
@@ -92,7 +95,7 @@ struct StartCommand: ParsableCommand {
     let outcome =
       switch after {
       case nil: "waiting"
-      case let after? where hasWaited || before == nil && !after.isRecovering: after.isFounder ? "created" : "joined"
+      case let after? where hasWaited || isNew && !after.isRecovering: after.isFounder ? "created" : "joined"
       default: running == nil ? "resumed" : "running"
       }
     try report(outcome, after, node, in: directory)

@@ -15,6 +15,9 @@ struct StopCommand: ParsableCommand {
   @Option(help: ArgumentHelp("How long to wait at most (default: 60s).", valueName: "time"))
   var timeout: DurationArgument?
 
+  @Flag(name: .customLong("kill"), help: "End it by SIGKILL, as a crash would. No acknowledged write is lost.")
+  var isAbrupt = false
+
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     // A mistyped folder must not pass for a stopped node.
@@ -27,15 +30,14 @@ struct StopCommand: ParsableCommand {
     // The stage for calls ends first, since it needs the others to sign what its callers wait for.
     for lock in NodeStage.allCases.reversed().map({ $0.path(in: directory) }) + [directory + "/" + NodeLock.fileName] {
       guard let process = try holder(of: lock) else { continue }
-      guard kill(process, SIGTERM) == 0 || errno == ESRCH else {
+      guard kill(process, isAbrupt ? SIGKILL : SIGTERM) == 0 || errno == ESRCH else {
         throw ToolError.system("cannot stop process \(process)", errno)
       }
       while Self.isAlive(process) {
         guard patience.wait() else {
           throw ToolError(
             .temporary, "process \(process) has not ended within \(time)",
-            hint:
-              "it may still answer open calls; SIGKILL ends it at once, and loses no acknowledged write")
+            hint: "it may still answer open calls; --kill ends it at once, and loses no acknowledged write")
         }
       }
       stopped.append(process)
