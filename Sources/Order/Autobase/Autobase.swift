@@ -184,14 +184,16 @@ public final class Autobase {
   /// Values queued for the local log; nil for an ack.
   var queue: [Queued] = []
   var tip = AppliedTip()
+  /// After a reload, how many records of the tip have their nodes in the graph already.
+  var fedCount = 0
   var round = AppliedRound()
   var signatures = Signatures()
   /// See ``signingBound(of:)``.
   var earlierVotes: (goal: SigningGoal?, areSigned: Bool) = (nil, false)
   /// Whether the owner passes ``toldSignatures`` on.
   package var tellsSignatures = false
-  /// See ``Lockstep/followed``.
-  package var followed: Set<Fixed32>?
+  /// See ``Lockstep/followed`` and ``Backlogs/limits``.
+  package var intake = Intake()
   /// Whether the local writer also signs after values that have changed no view here. They may have changed one elsewhere, and
   /// only signatures can show that.
   package var signsAllValues = false

@@ -19,6 +19,7 @@ from statistics import mean, median
 from tempfile import TemporaryDirectory
 from threading import Thread
 
+from .backlog import merge
 from .cluster import Cluster, Node, fresh, tool, wait_until
 from .links import Links
 
@@ -140,6 +141,9 @@ def measure(entries: str, trip: float, rate: float) -> None:
         fetching = seconds(lambda: curl(
             "--parallel", "--parallel-immediate", "--parallel-max", "8", "-o", "out/#1", f"{web}/part0?[1-{2 * MODEL_COUNT}]"))
         row("far-versions", "/s", 2 * MODEL_COUNT / copying, 2 * MODEL_COUNT / fetching)
+    (wait, memory), (short_wait, least_memory) = merge(100_000), merge(1_000)
+    row("return-put", "ms", wait, short_wait)
+    row("return-memory", "MB", memory, least_memory)
 
 
 def main() -> None:

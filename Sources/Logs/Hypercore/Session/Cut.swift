@@ -50,7 +50,9 @@ extension Cut: CompactCodable {
 }
 
 extension Hypercore {
-  package func cut() throws -> Cut { try read { _ in try mainState.storedCut() } }
+  package func cut() throws -> Cut {
+    try context.mainContext.loadedState(core.record.area)?.knownCut ?? read { _ in try mainState.storedCut() }
+  }
 
   package func setCut(_ cut: Cut) throws {
     try setUserData(Cut.userDataKey, cut.encoded())

@@ -86,6 +86,8 @@ extension Hypercore {
   public func provesUpgrade(from length: UInt64) throws -> Bool {
     try read("prove") { _ in
       let main = try mainState
+      // A log with all its blocks has all nodes.
+      if main.area.contiguousLength >= main.length { return length <= main.length }
       return try hasRoots(of: length) && main.hasNodes(from: length, to: main.length)
     }
   }

@@ -12,8 +12,8 @@ extension LogState {
     case sign(Verifier, KeyPair)
   }
 
-  /// How many of the nodes of an append to keep in memory. The next trees begin with the last ones.
-  private static let rememberedNodes = 16
+  /// How many of the nodes and blocks of an append to keep in memory. The next trees begin with the last ones.
+  private static let rememberedCount = 16
 
   /// - Parameters:
   ///   - hashed: the blocks as a batch on the current tree, if the caller has already hashed them.
@@ -31,7 +31,12 @@ extension LogState {
     } else {
       try storage.appendEntries(blocks, nodes: batch.nodes, from: start, in: id)
     }
-    for node in batch.nodes.suffix(Self.rememberedNodes) { nodes.insert(node) }
+    for node in batch.nodes.suffix(Self.rememberedCount) { recent.insert(node) }
+    if place == nil, isChecked {
+      for offset in blocks.indices.suffix(Self.rememberedCount) {
+        recent.insert(blocks[offset], at: start + UInt64(offset))
+      }
+    }
     tree = batch.tree
     if place == nil, area.contiguousLength == start { area.contiguousLength = tree.length }
     didChangeHead(signing)
@@ -59,6 +64,7 @@ extension LogState {
     try storage.putNodes(batch.nodes, in: id)
     if let block {
       try storage.putBlock(block.value, at: block.index, in: id)
+      if isChecked { recent.insert(block.value, at: block.index) }
       try didStoreBlocks(block.index..<block.index + 1)
     }
     guard batch.isUpgraded else { return }
@@ -72,6 +78,7 @@ extension LogState {
   func clear(_ range: Range<UInt64>) throws {
     context.touch(self)
     for box in snapshots { try box.value?.keepBlocks(range) }
+    recent.removeAll()
     try storage.deleteBlocks(range, in: id)
     area.contiguousLength = min(area.contiguousLength, range.lowerBound)
     keptRun = 0..<0

@@ -7,6 +7,7 @@ extension LogState {
     context.touch(self)
     let start = tree.length
     try copy(start..<new.length, from: source)
+    recent.insert(start..<new.length, from: source.recent)
     tree = new
     try didStoreBlocks(start..<new.length)
     didChangeHead(signing)
@@ -16,7 +17,7 @@ extension LogState {
   /// Replaces the first `length` blocks of this draft by a reference to the parent, which stores the same blocks.
   func share(_ length: UInt64, with parent: AreaID) throws {
     context.touch(self)
-    nodes.removeAll()
+    recent.removeAll()
     try storage.deleteEntries(0..<length, in: id)
     area.dependency = Dependency(area: parent, length: length)
   }
@@ -28,7 +29,7 @@ extension LogState {
     context.touch(self)
     try preserve(from: shared, oldLength: tree.length)
     let old = tree
-    nodes.removeAll()
+    recent.removeAll()
     try storage.deleteEntries(0..<old.length, in: id)
     area.dependency = Dependency(area: parent.id, length: length)
     tree = new
@@ -73,7 +74,7 @@ extension LogState {
   /// Deletes the entries that a truncation removes, after copying them for the drafts and snapshots that share them.
   func cut(from length: UInt64, oldLength: UInt64) throws {
     try preserve(from: length, oldLength: oldLength)
-    nodes.removeAll()
+    recent.removeAll()
     try storage.deleteEntries(length..<oldLength, in: id)
     if let dependency = area.dependency, length < dependency.length { area.dependency?.length = length }
     area.contiguousLength = min(area.contiguousLength, length)
@@ -95,7 +96,7 @@ extension LogState {
   /// Copies a range of blocks, and the nodes above them, from the area with which this state shared them.
   func adopt(_ range: Range<UInt64>, from parent: LogState) throws {
     context.touch(self)
-    nodes.removeAll()
+    recent.removeAll()
     try copy(range, from: parent)
     area.dependency?.length = range.lowerBound
   }

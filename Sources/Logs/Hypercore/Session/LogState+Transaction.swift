@@ -44,7 +44,7 @@ extension LogState {
       return
     }
     context.touch(self)
-    nodes.removeAll()
+    recent.removeAll()
     area = stored
     tree = try loadTree()
     pendingSigner = nil
@@ -55,7 +55,7 @@ extension LogState {
 
   func didRollBack() {
     isTouched = false
-    nodes.removeAll()
+    recent.removeAll()
     (knownCut, keptRun) = (nil, 0..<0)
     isHeadStale = false
     pendingSigner = nil

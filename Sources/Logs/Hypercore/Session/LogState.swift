@@ -25,7 +25,7 @@ final class LogState: NodeReader {
   var hasPendingAppend = false
   var snapshots: [WeakBox<LogSnapshot>] = []
   var listeners: [WeakBox<Hypercore>] = []
-  var nodes = NodeCache()
+  var recent = RecentEntries()
   var knownCut: Cut?
   /// Blocks from the cut on that were found stored, so that none is looked for twice.
   var keptRun: Range<UInt64> = 0..<0
@@ -52,7 +52,7 @@ final class LogState: NodeReader {
   func refresh() throws {
     guard isStale else { return }
     try context.willRemember()
-    nodes.removeAll()
+    recent.removeAll()
     knownCut = nil
     guard !isDead, let stored = try storage.area(id) else {
       isDead = true
@@ -92,9 +92,15 @@ final class LogState: NodeReader {
     if let dependency = area.dependency, index < dependency.length {
       return try parent(dependency).block(at: index)
     }
-    if let read = context.soundBlock, context.checkedCores.contains(area.core) { return try read(index, id) }
-    return try storage.block(index, in: id)
+    guard isChecked, let read = context.soundBlock else { return try storage.block(index, in: id) }
+    if let block = recent.block(at: index) { return block }
+    let block = try read(index, id)
+    if let block, context.mayRemember { recent.insert(block, at: index) }
+    return block
   }
+
+  /// Whether each block is compared with its hash when it is read. Only then is it worth keeping some in memory.
+  var isChecked: Bool { context.soundBlock != nil && context.checkedCores.contains(area.core) }
 
   func hasBlock(_ index: UInt64) throws -> Bool {
     if let dependency = area.dependency, index < dependency.length {
@@ -118,9 +124,9 @@ final class LogState: NodeReader {
     if let dependency = area.dependency, FlatTree.entry(of: index) < dependency.length {
       return try parent(dependency).node(at: index)
     }
-    if let node = nodes[index] { return node }
+    if let node = recent.node(at: index) { return node }
     let node = try storage.node(index, in: id)
-    if let node, context.mayRemember { nodes.insert(node) }
+    if let node, context.mayRemember { recent.insert(node) }
     return node
   }
 

@@ -30,6 +30,22 @@ struct AppliedTip {
   init(_ entries: [(key: [UInt8], value: [UInt8])], _ boot: BootRecord? = nil) throws {
     self.boot = boot
     indexedLength = boot?.systemLength ?? 0
+    try add(entries[...])
+  }
+
+  /// Adds the records that another process has stored after those of this tip.
+  ///
+  /// - Returns: false if the stored tip does not begin and go on as this one does.
+  mutating func readNewRecords(in log: StoredWriterLog?) throws -> Bool {
+    guard let log, let last, let key = lastStoredKey, stored == first..<next,
+      try log.hasRecord(LinearizerUpdate.recordKey(sequence: first)), case let entries = try log.records(from: key),
+      entries.first?.key == key, entries[0].value == last.encoded()
+    else { return false }
+    try add(entries.dropFirst())
+    return true
+  }
+
+  private mutating func add(_ entries: ArraySlice<(key: [UInt8], value: [UInt8])>) throws {
     for entry in entries {
       guard let sequence = LinearizerUpdate.sequence(ofRecordKey: entry.key) else { continue }
       if records.isEmpty { first = sequence }

@@ -119,10 +119,10 @@ extension Autobase {
   }
 
   /// Number of values that are not indexed yet.
-  public var openValueCount: Int { linearizer.tipNodes.count { $0.value != nil } }
+  public var openValueCount: Int { linearizer.tip.valueCount }
 
   /// Whether any value is not indexed yet.
-  public var hasOpenValues: Bool { linearizer.tipNodes.contains { $0.value != nil } }
+  public var hasOpenValues: Bool { openValueCount > 0 }
 
   /// How many other indexers should answer before the local writer. Indexers take turns in the order of the list,
   /// beginning after the writer of the head with the largest key. Indexers that know the same entries compute the

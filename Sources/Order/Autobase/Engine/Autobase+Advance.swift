@@ -45,7 +45,7 @@ extension Autobase {
   private var hasNews: Bool {
     lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || signatures.hasNews || isStale
       || haveMembersArrived
-      || readers.all.contains { !$0.isIdle && !$0.isFrozen && $0.isWanted(followed) || $0.hasMissingBlock }
+      || readers.all.contains { !$0.isIdle && !$0.isFrozen && $0.isWanted(intake) || $0.hasMissingBlock }
   }
 
   /// Runs `body` in a transaction, after making sure that memory and store agree.
@@ -147,6 +147,8 @@ extension Autobase {
         try flush([])
       }
       if taken > 0 || !wantedWriters.isEmpty { continue }
+      // The local vote may have made a piece of a backlog final, and nothing else would bring the next one.
+      if !localNodes.isEmpty, !intake.limits.isEmpty { continue }
       if queue.isEmpty { break }
       guard !localNodes.isEmpty else {
         throw AutobaseError.corrupt("the local log holds entries whose references are not stored here")
@@ -168,7 +170,7 @@ extension Autobase {
     // Each round may apply the whole tip again, so short rounds beside a long tip would take quadratic time.
     let limit = max(options.nodesPerRound, options.isStepwise || linearizer.tipCount < 4_096 ? 0 : linearizer.tipCount)
     return try ReaderSet.load(
-      keys, into: linearizer, limit: limit, followed: followed, known: { readers.keys }, open: { try openReader($0) })
+      keys, into: linearizer, limit: limit, intake: intake, known: { readers.keys }, open: { try openReader($0) })
   }
 
   /// Turns queued values into nodes: one atomic batch, or separate nodes. An optimistic value always stands alone.

@@ -41,10 +41,14 @@ extension Autobase {
     let start = try graphStart(at: indexedLength, indexedInfo)
     linearizer = Linearizer(start)
     let reopened = readers.keys
-    readers = ReaderSet()
+    (readers, fedCount) = (ReaderSet(), 0)
     if let local { try openReader(local.key) }
     for writer in start.writers { try openReader(writer) }
     for writer in reopened { try openReaderIfPossible(writer) }
+    try openWakeupsAndSources()
+  }
+
+  func openWakeupsAndSources() throws {
     for writer in wakeups {
       try openReaderIfPossible(writer.key, announcedLength: writer.length)
     }
@@ -178,7 +182,7 @@ extension Autobase {
   }
 
   private func feedTip() throws -> Bool {
-    for record in tip.all {
+    for record in tip.all.dropFirst(fedCount) {
       let reader = try openReader(record.key)
       guard reader.window.length + record.batch == record.length else { return false }
       while reader.window.length < record.length {
@@ -209,13 +213,13 @@ extension Autobase {
     try writing {
       if length < system.length { try truncate(system.view, to: length) }
       try system.reset()
-      let indexers = try info.indexers.map { try ViewSet.manifest(of: $0.key, storage) }
       for view in userViews {
         if let index = view.mappedIndex, index < info.views.count {
           view.systemKey = info.views[index].key
           try truncate(view, to: info.views[index].length)
         } else {
           view.mappedIndex = nil
+          let indexers = try info.indexers.map { try ViewSet.manifest(of: $0.key, storage) }
           view.systemKey = try nextManifest(view, length: 0, indexers).key
           try truncate(view, to: 0)
         }

@@ -11,18 +11,20 @@ extension Autobase {
     guard !isClosed else { throw AutobaseError.closed }
     queue.removeAll()
     wantedWriters.removeAll()
+    let isTipInGraph = [.current, .seen].contains(lifeCycle) && linearizer.tipCount > 0
+    func read() throws { try load(keepingGraph: isTipInGraph) }
     // A node in another process may end a draft at any time.
-    try storage.isReadOnly ? storage.read { try load() } : load()
+    try storage.isReadOnly ? storage.read(read) : read()
   }
 
   /// Reads the stored state. If it is damaged, returns to an earlier one that is complete.
-  func load(dropsTip: Bool = false) throws {
+  func load(dropsTip: Bool = false, keepingGraph: Bool = false) throws {
     lifeCycle = .stale
     let boot = try local?.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
     // A record of version 0 can be wrong about the views.
     if boot?.version == 0, mayWrite { try restoreWholeState() }
     do {
-      try loadState()
+      try loadState(keepingGraph: keepingGraph)
       if dropsTip {
         try dropTip()
         try flush([])
@@ -43,9 +45,13 @@ extension Autobase {
     }
   }
 
-  private func loadState() throws {
+  /// - Parameter keepingGraph: whether to keep the nodes of the tip if another process has only added to it. At a site that is cut
+  ///   off, each commit would otherwise make the other stages read all its writes again.
+  private func loadState(keepingGraph: Bool = false) throws {
     let boot = try local?.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
-    var tip = try AppliedTip(local?.records() ?? [], boot)
+    let before = (count: self.tip.count, length: system.length, hash: system.view.treeHash)
+    let isKept = try keepingGraph && boot == self.tip.boot && self.tip.readNewRecords(in: local as? StoredWriterLog)
+    var tip = try isKept ? self.tip : AppliedTip(local?.records() ?? [], boot)
     if let delegatedTip { tip.takeEffects(of: delegatedTip) }
     let cores: ViewSet
     if let boot {
@@ -66,6 +72,9 @@ extension Autobase {
       cores.system.show(tip.systemLength)
       system = try SystemView(View(name: SystemView.name, storage: cores.system, keys: keys))
     }
+    if isKept, try system.length < before.length || system.view.treeHash(at: before.length) != before.hash {
+      return try loadState()
+    }
     encryption = try View(name: ViewSet.encryptionName, storage: cores.encryption)
     self.tip = tip
     for (view, core) in zip(userViews, cores.user) {
@@ -78,7 +87,12 @@ extension Autobase {
     abstains = try local?.userData(UserDataKey.abstains) != nil
     signatures.dropOwn()
     wakeups = try storedWakeups()
-    try restart()
+    if isKept {
+      fedCount = before.count
+      try openWakeupsAndSources()
+    } else {
+      try restart()
+    }
     try openMembers()
     try noticeLostTail()
     if mayWrite {

@@ -1,3 +1,5 @@
+import ByteCoding
+
 /// A step that would apply or sign so many nodes that the base's thread could do nothing else for seconds.
 ///
 /// Such a step cannot be stored in parts: readers would miss the writes that are undone and not applied again yet. So another
@@ -9,6 +11,7 @@ package struct LongWork: Error, @unchecked Sendable {
   var votes = false
   /// The signers, with what they have told ahead of their logs.
   var sources: [CheckpointSource] = []
+  var limits: [Fixed32: Int] = [:]
 
   package struct Result: @unchecked Sendable { let tip: AppliedTip }
 }
@@ -25,7 +28,11 @@ extension Autobase {
 
   /// - Throws: ``LongWork`` if so many nodes are too many.
   func delegate(nodeCount: Int, _ work: LongWork = LongWork()) throws(LongWork) {
-    if case .above(let limit) = delegation, nodeCount > limit { (delegation, isPassive) = (.waiting(work), true) }
+    if case .above(let limit) = delegation, nodeCount > limit {
+      var work = work
+      work.limits = intake.limits
+      (delegation, isPassive) = (.waiting(work), true)
+    }
     if case .waiting(let work) = delegation { throw work }
   }
 
@@ -41,6 +48,7 @@ extension Autobase {
   /// - Returns: nil if it has found nothing to do.
   package func perform(_ work: LongWork) throws -> LongWork.Result? {
     let before = changeCount
+    intake.limits = work.limits
     try storage.write(isRelaxed: !work.votes) {
       if let target = work.move { try move(to: target) }
       try change(isRelaxed: true) {

@@ -68,12 +68,17 @@ extension Autobase {
   public var missingNodeCount: UInt64 {
     readers.all.reduce(0) { sum, reader in
       let length = reader.source.length
-      return reader.isFrozen ? sum : sum + length - min(length, reader.window.length)
+      return reader.isFrozen || isTakenInPieces(reader) ? sum : sum + length - min(length, reader.window.length)
     }
   }
 
   /// Whether stored blocks of an indexer are not ordered yet.
   var isIndexerBehind: Bool {
-    linearizer.consensus.indexers.contains { window in readers[window.key].map { !$0.isIdle } ?? false }
+    linearizer.consensus.indexers.contains { window in
+      readers[window.key].map { !$0.isIdle && !isTakenInPieces($0) } ?? false
+    }
   }
+
+  /// Whether the rest of a log waits by choice, so that the base is not behind because of it.
+  func isTakenInPieces(_ reader: WriterReader) -> Bool { intake.limits[reader.key] ?? 0 > 0 }
 }

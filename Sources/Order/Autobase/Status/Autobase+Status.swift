@@ -67,7 +67,8 @@ extension Autobase {
       orderedLength: reader.window.length, indexedLength: reader.window.offset,
       isHead: newest?.isHead ?? isIndexedHead, missing: ahead.missing, isFrozen: ahead.isFrozen,
       hasConflict: (reader.source as? LoggedMessages)?.log.hasConflict ?? false,
-      signedSystemLength: source?.newest.signedLength, systemKey: source?.newest.digest?.value)
+      signedSystemLength: source?.newest.signedLength, systemKey: source?.newest.digest?.value,
+      isTakenInPieces: isTakenInPieces(reader))
   }
 
   /// The heads in a writer's newest node, which is either in memory or in its log.

@@ -52,6 +52,8 @@ public struct AutobaseStatus: Sendable, Hashable {
     public var signedSystemLength: UInt64?
     /// The system core that the writer's newest block names.
     public var systemKey: Fixed32?
+    /// Whether its entries are a backlog, of which the next piece is ordered when the last one is final.
+    package var isTakenInPieces = false
   }
 
   /// The oldest open node of an indexer, and the votes for it.

@@ -135,6 +135,7 @@ final class StoredWriterLog: LocalLog {
   func userData(_ key: String) throws -> [UInt8]? { try core.userData(key) }
   func setUserData(_ key: String, _ value: [UInt8]?) throws { try core.setUserData(key, value) }
   func records() throws -> [(key: [UInt8], value: [UInt8])] { try core.locals() }
+  func records(from key: [UInt8]) throws -> [(key: [UInt8], value: [UInt8])] { try core.locals(from: key) }
   func hasRecord(_ key: [UInt8]) throws -> Bool { try core.local(key) != nil }
   func setRecord(_ key: [UInt8], _ value: [UInt8]?) throws { try core.setLocal(key, value) }
 }

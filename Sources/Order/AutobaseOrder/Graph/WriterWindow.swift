@@ -10,6 +10,8 @@ package final class WriterWindow {
 
   private var nodes: [Node] = []
   private var start = 0
+  /// About how much work it is to apply the nodes: 1 for a small one, and more for one that may hold many writes.
+  package private(set) var cost = 0
 
   init(key: Fixed32, offset: UInt64, indexer: Int? = nil) {
     self.key = key
@@ -37,7 +39,10 @@ package final class WriterWindow {
     precondition(node.length == length + 1, "a window grows by the next node")
     nodes.append(node)
     clocks.append(node.clock)
+    cost += Self.cost(of: node)
   }
+
+  private static func cost(of node: Node) -> Int { 1 + (node.value?.count ?? 0) / 256 }
 
   /// Removes the first node, which must be indexed and processed.
   func shift() { take().unlink() }
@@ -48,6 +53,7 @@ package final class WriterWindow {
     precondition(start < nodes.count, "a window that is empty has no first node")
     let node = nodes[start]
     start += 1
+    cost -= Self.cost(of: node)
     clocks.dropFirst()
     if start == nodes.count {
       nodes.removeAll(keepingCapacity: nodes.count < 256)
@@ -64,6 +70,6 @@ package final class WriterWindow {
     for node in nodes { node.unlink() }
     clocks.removeAll()
     nodes.removeAll()
-    start = 0
+    (start, cost) = (0, 0)
   }
 }

@@ -31,11 +31,9 @@ extension ReaderSet {
   /// A reader that waits for another writer is tried again only after that writer got new nodes. So the work is
   /// proportional to the number of nodes and references.
   ///
-  /// - Parameters:
-  ///   - followed: the writers whose logs are read to the end, or nil for all. The other logs are read as far as these need them.
-  ///   - open: returns the reader for a key; it must insert a new reader into this set.
+  /// - Parameter open: returns the reader for a key; it must insert a new reader into this set.
   package static func load(
-    _ ready: [Fixed32], into linearizer: Linearizer, limit: Int, followed: Set<Fixed32>? = nil,
+    _ ready: [Fixed32], into linearizer: Linearizer, limit: Int, intake: Intake = Intake(),
     known: () -> [Fixed32], open: (Fixed32) throws -> WriterReader
   ) throws -> Int {
     var ready = try ready.map { try open($0) }
@@ -44,7 +42,7 @@ extension ReaderSet {
     var taken = 0
     while let reader = ready.popLast(), taken < limit {
       let before = taken
-      loading: while taken < limit, reader.isWanted(followed) {
+      loading: while taken < limit, reader.isWanted(intake) {
         let count = known().count
         let outcome = try reader.loadBatch(into: linearizer, open: open)
         let keys = known()
@@ -54,8 +52,15 @@ extension ReaderSet {
         case .waits(let head, let other):
           // Another writer has seen this length, so the reader must stay open until these nodes arrive.
           other.announcedLength = max(other.announcedLength, head.length)
-          if !other.isWanted(followed) { ready.append(other) }
-          other.neededLength = max(other.neededLength, head.length)
+          // Two sites that were cut off together refer to each other, and must not lift each other's limit.
+          if intake.limits[reader.key] == nil || intake.limits[other.key] == nil
+            || reader.window.length < reader.neededLength
+          {
+            if !other.isWanted(intake) || intake.limits[other.key] != nil && other.neededLength < head.length {
+              ready.append(other)
+            }
+            other.neededLength = max(other.neededLength, head.length)
+          }
           if other.waiters.isEmpty { waitedFor.append(other) }
           other.waiters.append(reader)
           break loading

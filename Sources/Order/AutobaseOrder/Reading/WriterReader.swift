@@ -46,9 +46,8 @@ package final class WriterReader {
   /// Whether the whole log is in the graph.
   package var isIdle: Bool { window.length >= source.length }
 
-  /// - Parameter followed: as for ``ReaderSet/load(_:into:limit:followed:known:open:)``.
-  package func isWanted(_ followed: Set<Fixed32>?) -> Bool {
-    followed?.contains(key) ?? true || window.length < neededLength
+  package func isWanted(_ intake: Intake) -> Bool {
+    intake.followed?.contains(key) ?? true && window.cost < intake.limits[key] ?? .max || window.length < neededLength
   }
 
   package enum Outcome {

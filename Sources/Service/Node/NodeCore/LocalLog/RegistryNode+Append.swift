@@ -28,6 +28,10 @@ extension RegistryNode {
   @discardableResult
   package func append(_ operations: [FeatureGate.Admitted], as origin: LogState.Origin) throws -> UInt64 {
     if !operations.isEmpty { try requirePermission(for: origin) }
+    // Entries of a member that its removal has not seen do not count, so the rest of a backlog must come first.
+    if operations.contains(where: { if case .removeWriter = $0.operation { true } else { false } }) {
+      base.intake = Intake()
+    }
     return try base.append(operations.map { try $0.operation.encoded() })
   }
 

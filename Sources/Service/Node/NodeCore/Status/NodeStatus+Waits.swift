@@ -134,8 +134,8 @@ extension NodeStatus {
       return NodeWait(.behind, "a peer with the rest of the view, without which it cannot answer reads")
     }
     let (log, far) = (live.logs.first { $0.key == view.key }, view.length + Self.lagCount)
-    let unordered = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen }.reduce(UInt64(0)) {
-      sum, writer in
+    let awaited = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen && !$0.isTakenInPieces }
+    let unordered = awaited.reduce(UInt64(0)) { sum, writer in
       let announced = live.isStarting ? live.logs.first { $0.key == writer.key }?.remoteLength : nil
       let length = max(writer.length, min(announced ?? 0, 1 << 48))
       return sum + length - min(length, max(writer.orderedLength, writer.member?.length ?? 0))

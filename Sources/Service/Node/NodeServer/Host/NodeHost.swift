@@ -53,6 +53,8 @@ package final class NodeHost: @unchecked Sendable {
   private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
   private var backgroundApplier: BackgroundApplier?
+  /// Whether a program of the `order` stage applies the log entries, which a worker cannot ask.
+  private let hasApplication: Bool
   private var scrubber: LogScrubber?
   private(set) var jobs: JobScheduler?
   private var initialFetch: InitialFetch?
@@ -77,6 +79,7 @@ package final class NodeHost: @unchecked Sendable {
     if case let clone = RefusedClone(directory: directory), clone.isNoted { throw clone }
     let (stage, settings) = (configuration.stage, configuration.driver)
     (self.directory, self.stage, registryKey) = (directory, stage, key)
+    hasApplication = configuration.application != nil
     (sharesDrives, rights, programs) = (settings.sharesDrives, configuration.rights, configuration.programs)
     lock = try stage == nil ? NodeLock(directory: directory) : nil
     store.tendReserve()
@@ -134,7 +137,7 @@ package final class NodeHost: @unchecked Sendable {
     calls.assertOnThread = { [unowned loop] in loop.assertOnThread() }
     calls.runStep = { [unowned self] in tick($0) }
     calls.writeAhead { loop.execute($0) }
-    if stage == nil {
+    if stage == nil || stage == .order && !hasApplication {
       backgroundApplier = BackgroundApplier(driver, directory: directory, programs: programs, on: loop) {
         [unowned self] in
         tick { driver.advance(at: loop.now) }

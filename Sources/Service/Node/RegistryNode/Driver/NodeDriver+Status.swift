@@ -46,6 +46,7 @@ extension NodeDriver {
       if let http { live?.http = http }
       // The `peers` stage refreshes the view only on request.
       if notes != nil { noteView(at: now) }
+      if order == nil { node.base.intake.limits = notes?.read(.order)?.demand?.limits ?? [:] }
       let waited = signing.standstill(at: now)
       if waited >= settings.cards.voteMilliseconds { live?.standstill = waited }
       live?.isShutOut = isShutOut

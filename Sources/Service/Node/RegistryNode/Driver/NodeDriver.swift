@@ -225,9 +225,11 @@ public final class NodeDriver {
   /// Whether calls that write must wait, because the indexers take turns (`Lockstep`). Ask only when there are such calls,
   /// and again after each step and some milliseconds. Answer all that have waited in one batch: a turn is one append.
   package func holdsWrites(at now: UInt64) -> Bool {
-    let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.demand?.permit
-    // The `calls` stage also orders entries when it appends, so it must follow the same writers.
-    node.base.followed = permit?.followed
+    let noted = order == nil ? notes?.read(.order)?.demand : nil
+    let permit = order.map(\.voter.permit) ?? noted?.permit
+    // The `calls` stage also orders entries when it appends, so it must take the same ones.
+    node.base.intake.followed = permit?.followed
+    if order == nil { node.base.intake.limits = noted?.limits ?? [:] }
     guard let permit, node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
     else { return false }
     if exchange(&holdTime, with: holdTime ?? now) == nil, notes != nil { tell(at: now) }
@@ -329,6 +331,11 @@ public final class NodeDriver {
     if case .waiting = node.base.delegation { false } else { !node.store.isWrittenByOthers }
   }
 
+  /// Whether the node's own worker has the write lock, in this process or in the `order` stage. That is no fault of the store.
+  var hasLongWork: Bool {
+    if case .waiting = node.base.delegation { true } else { order == nil && notes?.read(.order)?.hasLongWork == true }
+  }
+
   /// Fails, instead of blocking, while another process is writing to the store.
   private func requireFreeWriteLock() throws(WriteLockBusy) { if !isWriteLockFree { throw WriteLockBusy() } }
 
@@ -356,10 +363,10 @@ public final class NodeDriver {
       lockedOutTime = nil
       retryTime = now + settings.retryMilliseconds
     } catch  where error is WriteLockBusy || error is LongWork {
-      let since = lockedOutTime ?? now
-      lockedOutTime = since
+      lockedOutTime = hasLongWork ? nil : lockedOutTime ?? now
       // Stages hold the write lock often, but only for about a millisecond, so retry sooner at first.
-      retryTime = now + (notes != nil && now < since + settings.turnMilliseconds ? 1 : settings.turnMilliseconds)
+      let isBrief = notes != nil && lockedOutTime.map { now < $0 + settings.turnMilliseconds } == true
+      retryTime = now + (isBrief ? 1 : settings.turnMilliseconds)
     } catch let slow as SlowProgram {
       retryTime = now + 100
       note(RegistryFailure(CannotApply.program("\(slow)")))
@@ -419,6 +426,7 @@ public final class NodeDriver {
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
+      mine.hasLongWork = order != nil && hasLongWork
       mine.demand =
         own ?? ReplicationDemand(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
     }

@@ -23,6 +23,10 @@ final class OrderPart {
   private var countTime: UInt64?
   /// Whether the last ordering skipped logs (see ``Lockstep/followed``), and since when they may be ordered.
   private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
+  private var watch = BacklogWatch()
+  /// The limits of the last hold, which stay until a fast-forward has had its chance to skip the held entries.
+  private var held: [Fixed32: Int]?
+  private var releaseTime: UInt64?
   private var adoption = CutAdoption()
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
@@ -55,6 +59,7 @@ final class OrderPart {
     progress = (node.base.indexedLength, 0)
     seen = SeenMembers(node)
     node.base.tellsSignatures = true
+    voter.isMerging = { [unowned self] in watch.backlogs.isMerging($0, now: $1) }
   }
 
   // MARK: Time
@@ -62,8 +67,8 @@ final class OrderPart {
   /// When ``advance(at:together:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
     [
-      node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, deferral.end,
-      divergence.nextDeadline,
+      watch.backlogs.isHolding ? nil : node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime,
+      deferral.end, divergence.nextDeadline, watch.backlogs.nextDeadline, releaseTime,
     ]
     .compactMap(\.self).min()
   }
@@ -78,21 +83,24 @@ final class OrderPart {
     let before = hinted
     node.base.hear(peerState().company)
     let isDone = together {
-      try orderAndApply()
+      try orderAndApply(at: now)
       try voter.update(at: now)
       if voter.isDue(now) { try voter.vote(at: now) }
     }
     do {
       if !isDone {
         hinted = before
-        try orderAndApply()
+        try orderAndApply(at: now)
       }
     } catch  where error is LogError || error is AutobaseError {
       // No peer may still have the blocks that ordering lacks. A fast-forward to a signed state needs none of them.
       guard try fastForward(now) else { throw error }
     }
     try divergence.step(at: now) { peerState().system }
-    try fastForward(now)
+    if !watch.backlogs.isHolding {
+      try fastForward(now)
+      if held != nil, !node.base.isFastForwarding { (held, releaseTime) = (nil, now) }
+    }
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
     if node.base.isRecovering {
       try node.base.confirmLocalLength(node.mayEndRecovery ? peerState().ownLog : [], now: now)
@@ -100,7 +108,7 @@ final class OrderPart {
   }
 
   func vote(at now: UInt64) throws {
-    try orderAndApply()
+    try orderAndApply(at: now)
     try voter.update(at: now)
     try voter.vote(at: now)
   }
@@ -109,7 +117,7 @@ final class OrderPart {
   func settle(at now: UInt64) throws {
     try divergence.follow(at: now)
     try voter.update(at: now)
-    let isDeferring = node.base.followed != nil
+    let isDeferring = node.base.intake.followed != nil
     deferral = (deferral.isOn || isDeferring, deferral.isOn && !isDeferring ? now : nil)
     let isAdopting = try adoption.step(node.base)
     try counter.step(node)
@@ -117,16 +125,25 @@ final class OrderPart {
   }
 
   /// Orders and applies new log entries. The commit waits for the disk only if it contains entries of this node.
-  private func orderAndApply() throws {
+  private func orderAndApply(at now: UInt64) throws {
     let peerState = peerState()
     let hints =
       peerState.announcementCount == hinted.count
       ? peerState.hints.filter { !hinted.hints.contains($0) } : peerState.hints
     if !hints.isEmpty { try node.base.hint(hints) }
     for (writer, message) in peerState.signatures { node.base.hear(signatures: message, from: writer) }
-    deferral = (node.base.followed != nil, nil)
+    deferral = (node.base.intake.followed != nil, nil)
+    limitIntake(at: now)
     try node.base.advance()
     if !hints.isEmpty { hinted = (Set(peerState.hints), peerState.announcementCount) }
+  }
+
+  private func limitIntake(at now: UInt64) {
+    let wasHolding = watch.backlogs.isHolding
+    watch.update(node.base, now: now)
+    if watch.backlogs.isHolding { held = watch.backlogs.limits }
+    releaseTime = wasHolding && !watch.backlogs.isHolding ? now : nil
+    node.base.intake.limits = held ?? watch.backlogs.limits
   }
 
   /// Jumps to a state that a quorum has signed, when it is far ahead of what is applied here.
@@ -169,6 +186,6 @@ final class OrderPart {
     }
     return ReplicationDemand(
       cores: cores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
-      signatures: base.toldSignatures, permit: voter.permit)
+      signatures: base.toldSignatures, permit: voter.permit, limits: base.intake.limits)
   }
 }

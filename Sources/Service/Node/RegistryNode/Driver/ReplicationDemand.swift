@@ -15,6 +15,8 @@ struct ReplicationDemand: Equatable {
   var signatures: [UInt8] = []
   /// When calls may append. Encoded by ``StageNote``, not with the other fields.
   var permit: Voter.Permit?
+  /// See ``Backlogs/limits``. Encoded by ``StageNote``, too.
+  var limits: [Fixed32: Int] = [:]
 }
 
 struct FetchedBlock: Hashable {

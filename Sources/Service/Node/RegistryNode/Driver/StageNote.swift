@@ -20,6 +20,8 @@ struct StageNote: Equatable {
   var isShutOut = false
   var prospect = QuorumRead.Prospect.good
   var lacksMajority = false
+  /// From the `order` stage: whether it holds the write lock for ``LongWork``.
+  var hasLongWork = false
   /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
   var lastStepTime: UInt64 = 0
 }
@@ -56,6 +58,12 @@ extension StageNote: CompactCodable {
     writer.uint(UInt64(followed.count))
     for key in followed { writer.fixed32(key) }
     writer.bool(lacksMajority)
+    writer.bool(hasLongWork)
+    writer.uint(UInt64(demand?.limits.count ?? 0))
+    for (key, limit) in demand?.limits ?? [:] {
+      writer.fixed32(key)
+      writer.uint(UInt64(limit))
+    }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -86,5 +94,10 @@ extension StageNote: CompactCodable {
     for _ in 0..<((try? reader.count()) ?? 0) { followed.insert(try reader.fixed32()) }
     if !followed.isEmpty { demand?.permit?.followed = followed }
     lacksMajority = (try? reader.bool()) ?? false
+    hasLongWork = (try? reader.bool()) ?? false
+    for _ in 0..<((try? reader.count()) ?? 0) {
+      let (key, limit) = (try reader.fixed32(), try reader.uint())
+      demand?.limits[key] = Int(clamping: limit)
+    }
   }
 }

@@ -13,6 +13,8 @@ final class Voter {
   }
 
   var areWritesHeld: () -> Bool = { false }
+  /// See ``Backlogs/isMerging(_:now:)``.
+  var isMerging: (Fixed32, _ now: UInt64) -> Bool = { _, _ in false }
   var card: (Fixed32) -> NodeCard? = { _ in nil }
   /// When calls may append; nil while they may do so at any time.
   private(set) var permit: Permit?
@@ -63,8 +65,8 @@ final class Voter {
   /// Updates the time of the next vote, and ``permit``. Call it after each change of the base.
   func update(at now: UInt64) throws {
     try acknowledger.update(now: now)
-    lockstep.update(base.indexerClocks, now: now) { takesTurns($0, now) }
-    base.followed = lockstep.followed
+    lockstep.update(base.indexerClocks, now: now) { takesTurns($0, now) && !isMerging($0, now) }
+    base.intake.followed = lockstep.followed
     let before = permit
     switch lockstep.turn {
     case .free, .owed:
@@ -74,9 +76,9 @@ final class Voter {
       if !areWritesHeld() { reservedTime = 0 } else if before != nil { reservedTime = now + Self.reservedMilliseconds }
     case .own:
       permit = Permit(
-        length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: base.followed)
+        length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
       if permit?.length != before?.length { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
-    case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: base.followed)
+    case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
     }
     assert(permit == nil || delayMilliseconds > 0, "A node without a write delay takes no turns")
   }

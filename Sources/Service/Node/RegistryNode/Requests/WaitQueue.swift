@@ -95,7 +95,8 @@ final class WaitQueue {
   private let now: () -> UInt64
   private let writeMilliseconds: UInt64
   private var entries: [Entry] = []
-  /// When writes last waited for a program, or for peers to confirm the log. Those waits have time limits of their own.
+  /// When writes last waited for a program, for the node's own worker, or for peers to confirm the log. Those waits end by
+  /// themselves.
   private var excusedTime: UInt64 = 0
   private var isStopping = false
   private lazy var snapshot = Snapshot(self)
@@ -230,7 +231,7 @@ final class WaitQueue {
   private var isQuorumAwaited: Bool { entries.contains { $0.wait == .quorum } }
 
   private func hasExcusedWait() -> Bool {
-    guard node.application.programs?.isAwaited == true || node.holdsCallers else { return false }
+    guard node.application.programs?.isAwaited == true || node.holdsCallers || driver.hasLongWork else { return false }
     excusedTime = now()
     return true
   }
