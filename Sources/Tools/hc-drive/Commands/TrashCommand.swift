@@ -61,11 +61,11 @@ struct UndeleteCommand: ParsableCommand {
     let access = try registry.open()
     let signed = try access.readToChange()
     let all = try signed.requireTrash(ModelName.plain(model))
-    let target = try newName ?? signed.presentName(for: all)
+    let (target, own) = try newName.map { ($0, all) } ?? origin(of: all, signed)
     if let excess = target.isEmpty ? "name is empty" : RegistryMethod.excess("name", target) {
       throw ModelFailure.badName(flaw: excess)
     }
-    let items = try choose(all, for: target, signed)
+    let items = try choose(own, for: target, signed)
     let held = try access.carryOut(
       each: items.map { .undelete(name: $0.name, time: $0.time, newName: target) }, "the undeletion")
     let list = TrashList(zip(items, held).filter(\.1).map(\.0), signed)
@@ -84,9 +84,31 @@ struct UndeleteCommand: ParsableCommand {
     if items.count < all.count { Messages.note("other deletions of this name stay; `hc-drive trash` lists them") }
   }
 
+  private var again: String { "`hc-drive undelete --as NAME \(SafeText.word(model))`" }
+
+  /// The present name of the model from which the newest deletion was taken, and the deletions that may be of that model.
+  private func origin(of all: [TrashItem], _ signed: SignedRegistry) throws -> (String, [TrashItem]) {
+    let name = all[0].name
+    let moved = try signed.notes.newName(of: name).flatMap { try signed.entries.get($0) == nil ? nil : $0 }
+    guard try signed.entries.get(name) != nil else {
+      return (all.contains(where: \.isWholeModel) ? name : moved ?? name, all)
+    }
+    guard !all[0].isWholeModel, try moved != nil || signed.hasBegunAgain(name, after: all[0].time) else {
+      return (name, all)
+    }
+    // The name was taken again, and a deletion records only the name.
+    for candidate in [name] + [moved].compactMap(\.self) {
+      let family = try signed.family(of: candidate, alsoDeletedFrom: name)
+      let own = try all.prefix { !$0.isWholeModel }.filter { try !signed.links(of: $0.place).isDisjoint(with: family) }
+      if own.first == all[0] { return (candidate, own) }
+    }
+    throw ToolError(
+      .refused, "these versions may be of an earlier model with the name \(name)",
+      hint: again + " adds them to the model that you name")
+  }
+
   /// A name can have been that of several models in turn. The deletion of each came after those of its single versions.
   private func choose(_ all: [TrashItem], for target: String, _ signed: SignedRegistry) throws -> [TrashItem] {
-    let again = "`hc-drive undelete --as NAME \(SafeText.word(model))`"
     if try signed.entries.get(target) != nil {
       guard all[0].isWholeModel else { return Array(all.prefix { !$0.isWholeModel }) }
       throw ToolError(
@@ -106,12 +128,27 @@ struct UndeleteCommand: ParsableCommand {
 }
 
 extension SignedRegistry {
-  /// The name of the deletions, or the new name of their model if that was renamed after single versions were deleted.
-  fileprivate func presentName(for items: [TrashItem]) throws -> String {
-    guard try !items.contains(where: \.isWholeModel) && entries.get(items[0].name) == nil,
-      let moved = try notes.newName(of: items[0].name), try entries.get(moved) != nil
-    else { return items[0].name }
-    return moved
+  /// Whether a model of this name was deleted or created later.
+  fileprivate func hasBegunAgain(_ name: String, after time: UInt64) throws -> Bool {
+    let later = try notes.trash(of: name).filter { $0.time > time }
+    return try later.contains(where: \.isWholeModel)
+      || ([name] + later.map(\.place)).contains { try history(of: $0).contains { $0.parent == nil && $0.time > time } }
+  }
+
+  /// The versions of a model or of a place in the trash, and their parents.
+  fileprivate func links(of name: String) throws -> Set<VersionID> {
+    Set(try history(of: name).flatMap { [$0.id, $0.parent ?? $0.id] })
+  }
+
+  /// The versions that parents connect with those of a model, by way of the trash of all its names and of one more.
+  fileprivate func family(of model: String, alsoDeletedFrom name: String) throws -> Set<VersionID> {
+    let names = try Set([model, name] + notes.formerNames(of: model))
+    var rest = try names.flatMap { try notes.trash(of: $0) }.map { try links(of: $0.place) }
+    var family = try links(of: model)
+    while let index = rest.firstIndex(where: { !$0.isDisjoint(with: family) }) {
+      family.formUnion(rest.remove(at: index))
+    }
+    return family
   }
 
   fileprivate func hasRule(for name: String) throws -> Bool {
