@@ -8,6 +8,17 @@ package enum NamePrefix {
   /// - Parameter names: those that exist.
   package static func warning(of prefix: String, names: [String]) -> String? {
     guard !names.contains(where: { $0.utf8.starts(with: prefix.utf8) }) else { return nil }
+    let start = "the prefix \(prefix) matches no model or data set; write "
+    if prefix.contains(where: "{[(".contains) { return start + "each beginning by itself, without brackets" }
+    let rights = prefix.split(whereSeparator: ",;|".contains).map { spelling(of: String($0), names) }
+    guard rights.count != 1 || !rights[0].isExactly(prefix) else { return nil }
+    return start + (rights.isEmpty ? "OWNER/" : rights.joined(separator: " and "))
+      + (rights.count > 1 ? ", each by itself" : "")
+      + (rights.contains { $0.contains("/datasets/") } ? ", since a data set is stored as OWNER/datasets/NAME" : "")
+  }
+
+  private static func spelling(of prefix: String, _ names: [String]) -> String {
+    if !prefix.isEmpty, names.contains(where: { $0.utf8.starts(with: prefix.utf8) }) { return prefix }
     var plain = plain(prefix)
     // An address goes on after the name, and a reference has a tag there.
     if let name = names.filter({ plain.hasPrefix($0 + "/") || plain.hasPrefix($0 + ":") }).max(by: {
@@ -19,19 +30,26 @@ package enum NamePrefix {
     let meant = ofDataSets ?? plain
     // The beginning of a data set's name may as well be that of future models.
     let asDataSet = HubName.name(of: meant, isDataSet: meant.contains("/"))
-    let stored = ([meant] + (names.contains(asDataSet) ? [asDataSet] : [])).lazy.compactMap { start in
-      names.first { $0.lowercased().utf8.starts(with: start.lowercased().utf8) }
+    func stored(_ start: String) -> String? {
+      (names.first { $0.utf8.starts(with: start.utf8) }
+        ?? names.first { $0.lowercased().utf8.starts(with: start.lowercased().utf8) })
         .map { String(decoding: $0.utf8.prefix(start.utf8.count), as: UTF8.self) }
     }
-    let right = meant.isEmpty ? "OWNER/" : stored.first ?? meant
-    guard !right.isExactly(prefix) else { return nil }
-    return "the prefix \(prefix) matches no model or data set; write \(right)"
-      + (right.contains("/datasets/") ? ", since a data set is stored as OWNER/datasets/NAME" : "")
+    guard !meant.isEmpty else { return "OWNER/" }
+    if let right = stored(meant) ?? (names.contains(asDataSet) ? asDataSet : nil) { return right }
+    // The name is a future one, but its owner may exist.
+    return meant.firstIndex(of: "/").flatMap { slash in
+      stored(String(meant[...slash])).map { $0 + meant[slash...].dropFirst() }
+    } ?? meant
   }
 
-  /// A prefix without what surrounds a name in an address, a reference or a pattern.
+  /// A prefix without what surrounds a name in an address, a reference, a pattern or a client's cache.
   private static func plain(_ prefix: String) -> String {
     var parts = prefix.split { $0 == "/" || $0 == "\\" }.map(String.init)
+    if let folder = parts.first(where: { $0.hasPrefix("models--") || $0.hasPrefix("datasets--") }) {
+      let words = folder.split(separator: "--", omittingEmptySubsequences: false)
+      return plain(words.dropFirst(words[0] == "models" ? 1 : 0).joined(separator: "/"))
+    }
     if ["http:", "https:"].contains(parts.first) { parts = Array(parts.dropFirst(2)) }
     parts = Array(parts.drop { ["hf:", "hf.co", "huggingface.co", "."].contains($0) })
     var text = (parts.joined(separator: "/") + (!parts.isEmpty && "/\\".contains(prefix.last ?? " ") ? "/" : ""))[...]
