@@ -85,7 +85,7 @@ struct GrantCommand: AuditedCommand {
     do { try write(grant, token, unheard.json) } catch let error as ToolError where key == nil {
       throw ToolError(
         error.status, "the grant holds, but its token is lost: \(error.message)",
-        hint: "run this again; `registry-admin revoke \(SafeText.word(name))` ends all grants of the name")
+        hint: "run this again; `\(RemainingAccess.revoking(name))` ends all grants of the name")
     }
     Messages.note(
       "granted \(grant.rights.joined(separator: ", ")) to \(name)"

@@ -87,6 +87,11 @@ package struct RemainingAccess {
       })
   }
 
+  /// The command that ends the grants of a name.
+  package static func revoking(_ name: String) -> String {
+    "registry-admin revoke " + (name.utf8.first == UInt8(ascii: "-") ? "-- " : "") + SafeText.word(name)
+  }
+
   private mutating func add(_ kind: Way.Kind, _ text: String, _ commands: String...) { add(kind, text, all: commands) }
 
   private mutating func add(_ kind: Way.Kind, _ text: String, all commands: [String]) {
@@ -103,9 +108,7 @@ package struct RemainingAccess {
       let names = rest.filter { $0.credentials.contains(where: isMeant) }.map(\.name)
       rest.removeAll { $0.credentials.contains(where: isMeant) }
       guard !names.isEmpty else { return }
-      add(
-        kind, "\(text): \(names.joined(separator: ", "))",
-        all: names.map { "registry-admin revoke \(SafeText.word($0))" })
+      add(kind, "\(text): \(names.joined(separator: ", "))", all: names.map(Self.revoking))
     }
     take(.keyGrant, "the removed node still gets in by these grants to its keys", where: keys.contains)
     guard let history else {

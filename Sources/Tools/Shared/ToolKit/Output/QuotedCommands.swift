@@ -71,6 +71,9 @@ package struct QuotedCommands: Sendable {
     let callsNodes =
       ["rpc-call", "hc-drive"].contains(tool)
       && (words[0] == "rpc-call" || words[0] == "hc-drive" && Self.verbsOfModels.contains(words[1]))
-    return command + (store.map { " --store " + SafeText.word($0) } ?? "") + (callsNodes ? servers : "")
+    let options = (store.map { " --store " + SafeText.word($0) } ?? "") + (callsNodes ? servers : "")
+    // No option can follow `--`.
+    let end = words.dropFirst(2).first == "--" ? words[1].endIndex : command.endIndex
+    return String(command[..<end]) + options + command[end...]
   }
 }
