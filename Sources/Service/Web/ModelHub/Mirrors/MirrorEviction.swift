@@ -18,7 +18,9 @@ struct MirrorEviction {
     var isMain: Bool { refs.contains { $0.name == ModelOperation.main } }
   }
 
-  private(set) var taggedByteCounts: [String: UInt64] = [:]
+  var taggedByteCounts: [String: UInt64] {
+    Dictionary(grouping: commits.filter(\.isTagged), by: \.name).mapValues { byteCount($0) }
+  }
   /// The models spared because the upstream has lost their commits, and whether that leaves the limit exceeded.
   private(set) var (lostNames, isFull) = (Set<String>(), false)
   /// Whether any commit was spared because the upstream has lost it, or did not answer.
@@ -26,7 +28,7 @@ struct MirrorEviction {
   private var commits: [Commit] = []
   private var surplus: [String: [VersionTable.Ref]] = [:]
 
-  init(_ registry: SignedRegistry, newest: (name: String, commit: VersionID)) throws {
+  init(_ registry: SignedRegistry, newest: (name: String, commit: VersionID)?) throws {
     var last: String?
     while let name = try registry.notes.name(after: last) {
       last = name
@@ -44,9 +46,13 @@ struct MirrorEviction {
             name: name, id: id, refs: refs, time: same.map(\.1.time).max() ?? 0,
             sizes: Dictionary(same.flatMap(\.1.files).map { ($0.hash, min($0.byteCount, 1 << 50)) }) { first, _ in first
             },
-            isNewest: name == newest.name && refs.contains { $0.name == Mirror.branch(of: newest.commit) }))
+            isNewest: name == newest?.name && refs.contains { Mirror.commit(ofBranch: $0.name) == newest?.commit }))
       }
     }
+  }
+
+  private func byteCount(_ commits: [Commit], and more: [Fixed32: UInt64] = [:]) -> UInt64 {
+    commits.reduce(into: more) { $0.merge($1.sizes) { $1 } }.values.reduce(0) { min($0 + $1, 1 << 62) }
   }
 
   /// Chooses the commits to evict.
@@ -59,10 +65,6 @@ struct MirrorEviction {
     limit: UInt64, incoming: [Fixed32: UInt64] = [:], uses: () throws -> [VersionID: UInt64],
     isLost: (String, VersionID) -> Bool?
   ) rethrows {
-    func byteCount(_ commits: some Sequence<Commit>, and more: [Fixed32: UInt64] = [:]) -> UInt64 {
-      commits.reduce(into: more) { $0.merge($1.sizes) { $1 } }.values.reduce(0) { min($0 + $1, 1 << 62) }
-    }
-    taggedByteCounts = Dictionary(grouping: commits.filter(\.isTagged), by: \.name).mapValues { byteCount($0) }
     var total = byteCount(commits, and: incoming)
     guard total > limit, case let times = try uses() else { return }
     var holders = Dictionary((commits.flatMap(\.sizes.keys) + incoming.keys).map { ($0, 1) }, uniquingKeysWith: +)

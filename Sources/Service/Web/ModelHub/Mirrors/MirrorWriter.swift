@@ -95,14 +95,19 @@ final class MirrorWriter: Sendable {
   ) throws(HubError) {
     let now = state.wait()
     let waiting = now.pending.filter { $0.key.name == name }.flatMap(\.value.files.keys).map(\.byteCount)
-    guard
-      (waiting + now.taggedByteCounts.filter { $0.key != name }.values).reduce(file.byteCount + others, +)
-        > upstream.byteCount
-    else { return }
+    func fits(beside tagged: [String: UInt64]) -> Bool {
+      (waiting + tagged.filter { $0.key != name }.values).reduce(file.byteCount + others, +) <= upstream.byteCount
+    }
+    if fits(beside: now.taggedByteCounts) { return }
+    // A tag or a held branch may have been deleted since the last publication.
+    if fits(beside: [:]), let tagged = try? readerPool.now({ try MirrorEviction($0, newest: nil).taggedByteCounts }) {
+      state.change { $0.taggedByteCounts = tagged }
+      if fits(beside: tagged) { return }
+    }
     throw HubError(
       507,
-      "there is no room for \(file.path): this commit and those that tags hold may take \(sizeText(upstream.byteCount)), "
-        + "which `rpc-serve --upstream-keep` sets")
+      "there is no room for \(file.path): this commit and those with a tag or a branch set by hand may take "
+        + "\(sizeText(upstream.byteCount)), which `rpc-serve --upstream-keep` sets")
   }
 
   func add(_ name: String, _ snapshot: HubSnapshot, as revision: String) {
