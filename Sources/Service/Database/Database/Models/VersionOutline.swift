@@ -13,19 +13,22 @@ package struct VersionOutline {
   private var time: UInt64 = 0
   /// The hash of the author and the title.
   private var series: Fixed32?
+  /// The same for the parts that follow, if the number is the user's own: `TITLE (part 1) (part 2)`.
+  private var subseries: Fixed32?
   private var part: UInt64 = 1
 
   /// - Parameter version: nil for one that cannot be read, which counts as the oldest.
   package init(_ version: ModelVersion?) {
     guard let version else { return }
     var title = version.message.prefix { !$0.isNewline }
+    func hash() -> Fixed32 { Blake2b.hash([Array("\(version.author)\n\(title)".utf8)]) }
     // The message may have several lines, and a description may follow it.
     if let found = version.message.split(whereSeparator: \.isNewline).lazy.compactMap(Self.part(in:)).first {
       part = found.number
-      if found.start < title.endIndex { title = title[..<found.start] }
+      if found.start < title.endIndex { (subseries, title) = (hash(), title[..<found.start]) }
     }
     while title.last == " " { title.removeLast() }
-    (time, series) = (version.time, Blake2b.hash([Array("\(version.author)\n\(title)".utf8)]))
+    (time, series) = (version.time, hash())
   }
 
   private static func part(in line: Substring) -> (number: UInt64, start: String.Index)? {
@@ -51,6 +54,7 @@ package struct VersionOutline {
       } else {
         uploads[series, default: []].append((id, part))
       }
+      if let subseries = all[id]?.subseries { uploads[subseries, default: []].append((firstParts[id] ?? id, 1)) }
     }
     for id in ids.reversed() where kept.count < count { kept.insert(firstParts[id] ?? id) }
     return ids.filter { !kept.contains(firstParts[$0] ?? $0) }
