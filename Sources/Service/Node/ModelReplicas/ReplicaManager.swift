@@ -168,12 +168,17 @@ package final class ReplicaManager {
   /// The drives of which the node has a whole version.
   package var drivesOfVersions: Set<Fixed32> { Set(replicas?.keptVersions.map(\.drive) ?? []) }
 
-  /// Saves the ages and last-use times that are still only in memory.
+  /// Saves the ages, displaced versions and last-use times that are still only in memory.
   package func stop(at now: UInt64) {
     guard replicas != nil, !node.store.isWrittenByOthers else { return }
     var work = Self.workPerTick
     ages.saveSoon()
-    if (try? readView(&work)) == true { try? ages.step(models, of: node, heartbeats.clocks(at: now), at: now) }
+    if (try? readView(&work)) == true {
+      try? ages.step(models, of: node, heartbeats.clocks(at: now), at: now)
+      // A compaction before the next start would remove blocks that seem unread.
+      _ = try? surplus()
+      displaced?.save(to: node)
+    }
     uses.nextDeadline.map(uses.save)
   }
 

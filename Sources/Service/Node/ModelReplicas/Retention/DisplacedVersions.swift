@@ -26,6 +26,8 @@ package struct DisplacedVersions {
   private var byBranch: [[UInt8]: VersionID] = [:]
   /// The time of the newest version when the node last skipped blocks; 0 if that is more than a day ago.
   private var skippedTime: UInt64 = 0
+  /// Whether blocks were skipped since the last step.
+  private var hasSkipped = false
   /// The length of the view up to which changes have been read.
   private(set) var length: UInt64 = 0
   /// Counts forced replacements of the indexers, which can undo signed changes; nil before the first read.
@@ -47,8 +49,7 @@ package struct DisplacedVersions {
   package init(of node: RegistryNode) throws {
     try self.init(storedAt: node)
     guard case let bee = node.records.bee, try !VersionTable(bee).isEmpty() else { return }
-    _ = try skip(upTo: bee.log.length, node.base.view(RegistryView.name).cut, of: node)
-    try read(bee, upTo: bee.log.length, count: .max)
+    try read(bee, upTo: bee.log.length, node.base.view(RegistryView.name).cut, of: node, count: .max)
   }
 
   /// Reads some more changes of the signed view, and forgets the versions whose day is over.
@@ -62,16 +63,16 @@ package struct DisplacedVersions {
     nextDeadline = nil
     guard let bee = models.notes?.bee, case let (before, end) = (ids, models.catalog.cursor.length) else { return [] }
     let oldTime = skippedTime
-    // The first version of a registry has displaced nothing.
-    if skip(upTo: end, models.cut, of: node), models.catalog.items.count > 1 {
-      skippedTime = models.catalog.items.values.map(\.version.time).max() ?? 0
-    }
     do {
-      try bee.log.reading { try read(bee, upTo: end, count: Self.blocksPerStep) }
+      try bee.log.reading { try read(bee, upTo: end, models.cut, of: node, count: Self.blocksPerStep) }
       if length < end { nextDeadline = now }
     } catch is LogError {
       // After a fast-forward, the missing blocks of the view arrive without being requested here.
       nextDeadline = now + 1_000
+    }
+    // The first version of a registry has displaced nothing.
+    if exchange(&hasSkipped, with: false), models.catalog.items.count > 1 {
+      skippedTime = models.catalog.items.values.map(\.version.time).max() ?? 0
     }
     for (branch, id) in byBranch {
       let rest = models.catalog.byID[id] == nil ? 0 : Self.milliseconds - min(Self.milliseconds, age(id) ?? 0)
@@ -87,34 +88,37 @@ package struct DisplacedVersions {
     }
     // After a save is lost, the same blocks are read again.
     if saved.byBranch != byBranch || skippedTime != oldTime || length >= saved.length + Self.blocksPerSave {
-      saved = (byBranch, length)
-      try? node.store.write(durability: .relaxed) { try node.keep(self, as: Self.key) }
+      save(to: node)
     }
     return released.subtracting(ids)
   }
 
-  /// Goes to the next block to read.
-  ///
-  /// - Returns: whether that leaves out blocks that were never read.
-  private mutating func skip(upTo end: UInt64, _ cut: Cut, of node: RegistryNode) -> Bool {
+  mutating func save(to node: RegistryNode) {
+    saved = (byBranch, length)
+    try? node.store.write(durability: .relaxed) { try node.keep(self, as: Self.key) }
+  }
+
+  private mutating func read(_ bee: Hyperbee, upTo end: UInt64, _ cut: Cut, of node: RegistryNode, count: Int) throws {
     let old = max(length, 1)
     if case let present = node.base.info.encryptionLength, exchange(&replacementCount, with: present) != present {
       length = end - min(end, Self.lookBackCount)
     }
-    length = max(length, min(max(cut.state, 1), end))
-    return length > old
-  }
-
-  private mutating func read(_ bee: Hyperbee, upTo end: UInt64, count: Int) throws {
+    length = max(length, min(max(cut.start, 1), end))
+    if length > old { hasSkipped = true }
     for sequence in (min(length, end)..<end).prefix(count) {
       let entry = try bee.get(sequence: sequence)
       if entry.key.starts(with: VersionTable.range.gt ?? []),
         case (let name, .ref(let branch))? = VersionTable.subject(of: entry.key),
-        let target = entry.value.flatMap({ VersionID($0.dropLast()) }),
-        case let before = VersionTable(bee.at(sequence)), let old = try before.ref(name, branch)?.id, old != target,
-        try before.standing(name, target)?.isFinished == true
+        let target = entry.value.flatMap({ VersionID($0.dropLast()) })
       {
-        byBranch[entry.key] = old
+        // A compaction gives up the states up to its own last change, which the node may not have read by then.
+        if cut.lacks(stateAt: sequence) {
+          hasSkipped = true
+        } else if case let before = VersionTable(bee.at(sequence)), let old = try before.ref(name, branch)?.id,
+          old != target, try before.standing(name, target)?.isFinished == true
+        {
+          byBranch[entry.key] = old
+        }
       }
       length = sequence + 1
     }

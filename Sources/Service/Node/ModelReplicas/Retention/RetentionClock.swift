@@ -24,7 +24,8 @@ struct RetentionClock {
     var start: Moment
   }
 
-  /// The moments from which ages count, by version id or by place in the trash.
+  /// The moments from which ages count, by version id or by place in the trash. The empty key has the last change of a
+  /// branch or tag whose former version is unknown.
   fileprivate struct Table { var moments: [[UInt8]: Moment] = [:] }
 
   private var position: Position?
@@ -94,7 +95,7 @@ struct RetentionClock {
       var keys: [[UInt8]] = []
       switch entry.key.starts(with: VersionTable.range.gt ?? []) ? VersionTable.subject(of: entry.key) : nil {
       case (let name, .ref)? where cut.lacks(stateAt: sequence):
-        keys = catalog.items.keys.filter { $0.name == ExactText(name) }.map(\.id.bytes)
+        keys = catalog.items.keys.filter { $0.name == ExactText(name) }.map(\.id.bytes) + [[]]
       case (_, .ref)?: keys = try before().map { [Array($0.dropLast())] } ?? []
       case (let place, .deletion)?:
         if try cut.lacks(stateAt: sequence) || before() != entry.value { keys = [Array(place.utf8)] }
@@ -116,7 +117,7 @@ struct RetentionClock {
     if hasNewMoments {
       table.moments = table.moments.filter { key, _ in
         VersionID(key).map { catalog.byID[$0] != nil }
-          ?? (catalog.trash[String(decoding: key, as: UTF8.self)] != nil)
+          ?? (key.isEmpty || catalog.trash[String(decoding: key, as: UTF8.self)] != nil)
       }
     }
     saved.time = now
