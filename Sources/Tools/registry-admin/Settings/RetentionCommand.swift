@@ -65,6 +65,11 @@ struct RetentionCommand: AuditedCommand {
       return (setting, rules, try Self.plan(rules, node), try FeatureGate(node).doubtAboutAll())
     }
     change.warn(ofPrefixes: rules.map(\.prefix.text))
+    if keptCount == 1 {
+      Messages.warning(
+        "the first commit of a large upload sends the upload before it to the trash, even if the rest fails; "
+          + "--keep-last 2 avoids that")
+    }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {
       if let time = plan.filter({ !$0.value.joined().isEmpty }).keys.map(\.trashMilliseconds).min() {
@@ -109,7 +114,8 @@ struct RetentionCommand: AuditedCommand {
     var (plan, sparedCount, last) = ([RetentionRule: [[String]]](), 0, String?.none)
     while let name = try table.name(after: last) {
       last = name
-      guard let rule = rules.rule(for: name), case let ids = try rule.surplus(of: name, in: table) else { continue }
+      guard let rule = rules.rule(for: name), try !table.isMirror(name) else { continue }
+      let ids = try rule.surplus(of: name, in: table)
       plan[rule, default: []].append(ids.filter { !displaced.contains($0) }.map { VersionTable.text(name, $0) })
       sparedCount += ids.count(where: displaced.contains)
     }
