@@ -27,5 +27,6 @@ struct ProxyChoiceTests {
 
   @Test func marksThatWaitedDuringAPauseDoNotCount() {
     #expect(run(("m", 0), ("r", 0), ("m", 9_000), ("m", 9_001), ("r", 9_002), ("r", 10_500)) == [true, false, false])
+    #expect(run(("r", 0), ("m", 9_000), ("r", 9_002), ("m", 10_500), ("r", 10_600)) == [false, false, true])
   }
 }

@@ -23,7 +23,10 @@ package struct BacklogWatch {
         openCost: reader.window.cost)
     }
     var backlogs = self.backlogs
-    backlogs.update(logs, indexers: base.activeIndexers, own: own, absent: base.whereabouts.company.absent, now: now) {
+    backlogs.update(
+      logs, indexers: base.activeIndexers, own: own, absent: base.whereabouts.company.absent,
+      hasMovedOn: base.whereabouts.offeredStates.contains { $0.key != base.systemKey }, now: now
+    ) {
       unseenCost(in: base, by: $0)
     }
     self.backlogs = backlogs

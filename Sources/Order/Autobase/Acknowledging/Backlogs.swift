@@ -42,14 +42,17 @@ package struct Backlogs {
     func lasts(_ now: UInt64) -> Bool { now < deadline ?? .max }
   }
 
+  private struct Absence { var returnTime: UInt64? }
+
   /// For ``Intake/limits``.
   package private(set) var limits: [Fixed32: Int] = [:]
-  /// When ``update(_:indexers:own:absent:now:unseenCost:)`` may come to another result even if no log grows.
+  /// When ``update(_:indexers:own:absent:hasMovedOn:now:unseenCost:)`` may come to another result even if no log grows.
   package private(set) var nextDeadline: UInt64?
   package var isHolding: Bool { limits.values.contains(0) }
 
   /// The writers that are absent, or have returned and are not ordered to their end yet.
-  private var away: [Fixed32: (returnTime: UInt64?, progress: Progress)] = [:]
+  private var away: [Fixed32: Absence] = [:]
+  private var merge = Progress()
   /// Set from the time when this site has a backlog until the others have seen it.
   private var own: Progress?
   private var mergeEnds: [Fixed32: UInt64] = [:]
@@ -61,9 +64,11 @@ package struct Backlogs {
 
   /// Call it before the logs are ordered.
   ///
-  /// - Parameter unseenCost: the cost of the part of the tip to which the logs of these writers do not refer.
+  /// - Parameters:
+  ///   - hasMovedOn: whether peers are on another system core, where the logs that are known here may have ended.
+  ///   - unseenCost: the cost of the part of the tip to which the logs of these writers do not refer.
   package mutating func update(
-    _ logs: [Log], indexers: [Fixed32], own key: Fixed32?, absent: [Fixed32], now: UInt64,
+    _ logs: [Log], indexers: [Fixed32], own key: Fixed32?, absent: [Fixed32], hasMovedOn: Bool, now: UInt64,
     unseenCost: (Set<Fixed32>) -> Int
   ) {
     let hasReturn = notePresence(logs, absent: absent, now: now)
@@ -72,27 +77,31 @@ package struct Backlogs {
     (limits, nextDeadline) = ([:], nil)
 
     if own != nil || isAlone && indexers.count(where: { $0 != key }) > half {
-      let (rest, isWaiting) = (unseenCost(Set(away.keys)), logs.contains { $0.unorderedCount > 0 })
+      let (rest, isWaiting) = (unseenCost(Set(away.keys)), hasMovedOn || logs.contains { $0.unorderedCount > 0 })
       own = rest > 2 * Self.pieceCost ? own ?? Progress() : nil
       own?.note(UInt64(rest), isWaiting: isWaiting || !isAlone, restarts: hasReturn || isAlone && !isWaiting, now: now)
     }
-    if let own, own.lasts(now) {
+    if let own {
+      // After a stall, the writers still count as away, so that new progress holds their logs again.
+      guard own.lasts(now) else { return }
       for log in logs { limits[log.key] = 0 }
       return nextDeadline = own.deadline
     }
 
-    let hasMajority = indexers.count { away[$0] == nil } > half
-    for log in logs {
-      guard case (let returnTime, var progress)? = away[log.key] else { continue }
-      let isSettling = returnTime.map { now < $0 + Self.settlingMilliseconds }
-      progress.note(log.unorderedCount, isWaiting: log.unorderedCount > 0, restarts: isSettling == true, now: now)
-      let isOver = isSettling == false && (log.unorderedCount == 0 || !progress.lasts(now))
-      away[log.key] = isOver ? nil : (returnTime, progress)
-      guard hasMajority, !isOver, progress.lasts(now) else { continue }
-      limits[log.key] = Self.pieceCost
-      nextDeadline = [nextDeadline, progress.deadline].compactMap(\.self).min()
-      if log.unorderedCount > 0, log.openCost >= Self.pieceCost { mergeEnds[log.key] = now + Self.settlingMilliseconds }
+    let waiting = logs.filter { $0.unorderedCount > 0 }
+    let settling = logs.map(\.key).filter { away[$0]?.returnTime.map { now < $0 + Self.settlingMilliseconds } == true }
+    // One log may wait for most of another, so only their sum shows progress.
+    merge.note(
+      waiting.reduce(0) { $0 + min($1.unorderedCount, 1 << 48) }, isWaiting: !waiting.isEmpty,
+      restarts: !settling.isEmpty, now: now)
+    for log in logs where away[log.key]?.returnTime != nil && !settling.contains(log.key) {
+      if log.unorderedCount == 0 || !merge.lasts(now) { away[log.key] = nil }
     }
+    guard merge.lasts(now), indexers.count(where: { away[$0] == nil }) > half else { return }
+    nextDeadline = merge.deadline
+    for log in logs where away[log.key] != nil { limits[log.key] = Self.pieceCost }
+    guard waiting.contains(where: { $0.openCost >= Self.pieceCost }) else { return }
+    for log in waiting { mergeEnds[log.key] = now + Self.settlingMilliseconds }
   }
 
   /// - Returns: whether a writer has just returned.
@@ -100,9 +109,9 @@ package struct Backlogs {
     var hasReturn = false
     for log in logs {
       if absent.contains(log.key) {
-        if away[log.key] == nil || away[log.key]?.returnTime != nil { away[log.key] = (nil, Progress()) }
+        away[log.key] = Absence()
       } else if let known = away[log.key], known.returnTime == nil {
-        (away[log.key], hasReturn) = ((now, Progress()), true)
+        (away[log.key], hasReturn) = (Absence(returnTime: now), true)
       }
     }
     return hasReturn

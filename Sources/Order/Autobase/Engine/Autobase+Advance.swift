@@ -26,6 +26,12 @@ extension Autobase {
     }
   }
 
+  /// Orders all that is stored, whatever the ``intake``, and in a passive base too. An append would take only one round first.
+  package func orderAll() throws {
+    intake = Intake()
+    try change(isRelaxed: true) { try advanceUntilIdle() }
+  }
+
   /// For each view, the blocks that could not be read because they are not stored.
   public var missingBlocks: [(view: String, blocks: [UInt64])] {
     allViews.filter { !$0.needed.isEmpty }.map { ($0.name, $0.needed.sorted()) }

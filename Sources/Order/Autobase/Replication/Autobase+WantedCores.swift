@@ -67,8 +67,8 @@ extension Autobase {
   /// Number of nodes that their writers have signed but that are not ordered, mostly because they are not fetched yet.
   public var missingNodeCount: UInt64 {
     readers.all.reduce(0) { sum, reader in
-      let length = reader.source.length
-      return reader.isFrozen || isTakenInPieces(reader) ? sum : sum + length - min(length, reader.window.length)
+      let length = min(reader.source.length, isTakenInPieces(reader) ? reader.neededLength : .max)
+      return reader.isFrozen ? sum : sum + length - min(length, reader.window.length)
     }
   }
 

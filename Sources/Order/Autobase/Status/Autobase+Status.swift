@@ -68,7 +68,15 @@ extension Autobase {
       isHead: newest?.isHead ?? isIndexedHead, missing: ahead.missing, isFrozen: ahead.isFrozen,
       hasConflict: (reader.source as? LoggedMessages)?.log.hasConflict ?? false,
       signedSystemLength: source?.newest.signedLength, systemKey: source?.newest.digest?.value,
-      isTakenInPieces: isTakenInPieces(reader))
+      isTakenInPieces: isTakenInPieces(reader), hasWaitingEntries: !ahead.isFrozen && hasWaitingEntries(reader))
+  }
+
+  private func hasWaitingEntries(_ reader: WriterReader) -> Bool {
+    let (ordered, length) = (reader.window.length, reader.source.length)
+    guard ordered < length, let next = try? reader.source.message(ordered + 1), next.batch <= length - ordered
+    else { return false }
+    return next.heads.allSatisfy { readers[$0.key]?.window.length ?? 0 >= $0.length }
+      && (try? reader.source.message(ordered + next.batch)) != nil
   }
 
   /// The heads in a writer's newest node, which is either in memory or in its log.

@@ -54,6 +54,8 @@ public struct AutobaseStatus: Sendable, Hashable {
     public var systemKey: Fixed32?
     /// Whether its entries are a backlog, of which the next piece is ordered when the last one is final.
     package var isTakenInPieces = false
+    /// Whether its next entries are stored, and could be ordered now.
+    package var hasWaitingEntries = false
   }
 
   /// The oldest open node of an indexer, and the votes for it.

@@ -184,6 +184,8 @@ public struct Router: Sendable {
   /// Many load balancers can send neither a token nor a name.
   private func readiness(_ request: HTTPRequest, _ target: RequestTarget) -> Step {
     let needsChoice = target.parameters.contains { $0.name == "sticky" }
+    // A proxy asks all nodes several times a second, and only the chosen one needs its status for the answer.
+    if needsChoice, !proxy.choice.withLock({ $0.check(isReady: false, at: .now) }) { return .answer(Health.unused) }
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
     let needsReplicas = target.parameters.contains { $0.name == "replicas" }
     return .report("http-ready") { [observer, proxy] _ in

@@ -30,7 +30,7 @@ extension RegistryNode {
     if !operations.isEmpty { try requirePermission(for: origin) }
     // Entries of a member that its removal has not seen do not count, so the rest of a backlog must come first.
     if operations.contains(where: { if case .removeWriter = $0.operation { true } else { false } }) {
-      base.intake = Intake()
+      try base.orderAll()
     }
     return try base.append(operations.map { try $0.operation.encoded() })
   }

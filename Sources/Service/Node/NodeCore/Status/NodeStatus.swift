@@ -151,5 +151,9 @@ public struct NodeStatus: Sendable {
   }
 
   /// Whether everything that is stored here is final and signed.
-  public var isIndexed: Bool { base.wait == .nothing && base.obstacle == nil }
+  public var isIndexed: Bool {
+    // Between two pieces of a backlog, a running node may have nothing open for a moment.
+    base.wait == .nothing && base.obstacle == nil
+      && (live == nil || !base.writers.contains { $0.hasWaitingEntries && $0.member?.isRemoved == false })
+  }
 }

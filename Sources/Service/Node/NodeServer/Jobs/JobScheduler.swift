@@ -177,6 +177,10 @@ final class JobScheduler {
     else { return }
     // Later, a store that lacks blocks lets the compaction fail, so that it is reported.
     if now < startTime + Self.patienceMilliseconds, delay(mayBeJoining: false) != nil { return }
+    // The command would merge the rest of a backlog at once.
+    if (try? host.status())?.base.writers.contains(where: { $0.isTakenInPieces && $0.hasWaitingEntries }) == true {
+      return
+    }
     let run = JobRun { [jobs, store = host.directory] in jobs.compact(store: store, before: length) }
     compaction = (run, length)
   }
