@@ -1,5 +1,6 @@
 import AutobaseOrder
 import ByteCoding
+import Hypercore
 
 /// Gives ``Backlogs`` the facts of a base.
 package struct BacklogWatch {

@@ -32,7 +32,7 @@ package final class WriterReader {
   /// During loading: the readers of other writers that wait for nodes of this one.
   var waiters: [WriterReader] = []
   /// The length up to which nodes that were read refer to this log.
-  var neededLength: UInt64 = 0
+  package internal(set) var neededLength: UInt64 = 0
   /// The length of the log according to other peers or writers.
   package var announcedLength: UInt64 = 0
 
