@@ -25,8 +25,7 @@ import Testing
     return cluster
   }
 
-  /// A command that opens the store applies a tip with a change of the indexers again, and numbers its records from 0.
-  /// No length shows that.
+  /// A process that applies the tip again numbers its records from 0. No length shows that.
   @Test func tipThatAnotherProcessHasRenumberedIsReadAgain() throws {
     var cluster = try StoreCluster(3)
     try cluster.bases[0].append(cluster.addition(of: 1))
@@ -40,7 +39,8 @@ import Testing
     }
     try base.append(cluster.removal(of: 1))
     let before = try keys()
-    try Autobase(cluster.stores[0], RecordedApplication(), key: base.key).advance()
+    let options = Autobase.Options(dropsTip: true)
+    try Autobase(cluster.stores[0], RecordedApplication(), key: base.key, options: options).advance()
     try #require(try keys() != before)
     try base.append(cluster.value("next"))
     #expect(try AppliedTip(local.records()).all == base.tip.all)

@@ -136,6 +136,8 @@ extension Autobase {
     if lifeCycle == .loaded { try catchUp() }
     lifeCycle = .current
     if haveMembersArrived { try openMembers() }
+    isVoting = !queue.isEmpty && isIndexer
+    defer { isVoting = false }
     while true {
       let taken = try takeRemote()
       try noticeLostTail()

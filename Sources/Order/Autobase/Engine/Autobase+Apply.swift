@@ -101,8 +101,7 @@ extension Autobase {
         if !batch.isEmpty, round.kept?.use(node) == true {
           effect = .blocks(lengths: appliedLengths)
         } else if !batch.isEmpty {
-          try delegate(
-            nodeCount: batch.count + update.length - k - localCount, LongWork(votes: localCount > 0 && isIndexer))
+          try delegate(nodeCount: batch.count + update.length - k - localCount)
           effect = try run(batch, node)
         }
       }

@@ -113,6 +113,8 @@ extension Autobase {
       try restart()
     } else if try !takeTip() {
       try dropTip()
+      // Another instance has just stored this tip, and would only store the same again.
+      if delegatedTip != nil { delegation = .never }
     }
   }
 
@@ -165,12 +167,15 @@ extension Autobase {
     return true
   }
 
-  /// Finds the position of each view in the tip's list of views; false if the tip lists cores that are not stored yet.
+  /// Finds the position of each view in the tip's list of views; false if that cannot be told.
   private func mapTip() throws -> Bool {
     guard system.length == tip.systemLength else { return false }
     for (i, checkout) in info.views.enumerated() {
       if i < indexedInfo.views.count {
-        guard indexedInfo.views[i].key == checkout.key else { return false }
+        if indexedInfo.views[i].key == checkout.key { continue }
+        // After a change of the indexers, the tip lists the cores to which the views will move.
+        guard tip.all.contains(where: \.indexers) else { return false }
+        userViews.first { $0.mappedIndex == i }?.systemKey = checkout.key
       } else {
         guard let view = userViews.first(where: { $0.mappedIndex == nil && $0.key == checkout.key }) else {
           return false

@@ -30,7 +30,7 @@ extension Autobase {
   func delegate(nodeCount: Int, _ work: LongWork = LongWork()) throws(LongWork) {
     if case .above(let limit) = delegation, nodeCount > limit {
       var work = work
-      work.limits = intake.limits
+      (work.limits, work.votes) = (intake.limits, work.votes || isVoting)
       (delegation, isPassive) = (.waiting(work), true)
     }
     if case .waiting(let work) = delegation { throw work }

@@ -169,7 +169,8 @@ final class OrderPart {
   /// - Returns: what the base needs of peers now.
   func report() -> ReplicationDemand {
     let (before, base) = (seen, node.base)
-    seen = SeenMembers(node)
+    // While a worker repeats a step, memory holds the half of it that was given up.
+    if case .waiting = base.delegation {} else { seen = SeenMembers(node) }
     if moves.count != base.fastForwardCount { onEvent(.fastForward(from: moves.length, to: base.length)) }
     moves = (base.fastForwardCount, base.length)
     if seen.isWriter != before.isWriter || seen.count != before.count { changeCount += 1 }
