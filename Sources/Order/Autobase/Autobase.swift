@@ -187,8 +187,7 @@ public final class Autobase {
   /// After a reload, how many records of the tip have their nodes in the graph already.
   var fedCount = 0
   var round = AppliedRound()
-  /// Whether the running step appends to an indexer's log. Any later round of that step may be due only to this vote.
-  var isVoting = false
+  var localCause = LocalCause.none
   var signatures = Signatures()
   /// See ``signingBound(of:)``.
   var earlierVotes: (goal: SigningGoal?, areSigned: Bool) = (nil, false)

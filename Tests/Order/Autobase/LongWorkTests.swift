@@ -3,7 +3,7 @@ import Testing
 
 @testable import Autobase
 
-/// Steps that a base leaves to a worker, while a change of the indexers is not final.
+/// Steps that a base leaves to a worker or undoes, while a change of the members is not final.
 @Suite struct LongWorkTests {
   private static let limit = 5
 
@@ -59,5 +59,33 @@ import Testing
     try cluster.bases[0].advance()
     #expect(try delegate(in: cluster) { try $0.appendAck() })
     #expect(cluster.bases[0].activeIndexerCount == 2 && cluster.bases[0].openValueCount == 2 * Self.limit)
+  }
+
+  @Test func aChangeOfMembersThatCausesLongWorkIsNotDelegated() throws {
+    var cluster = try StoreCluster(1)
+    var base = cluster.bases[0]
+    try cluster.add(seed: 2)
+    try base.append(cluster.addition(of: 1, isIndexer: false))
+    try cluster.settle([0, 1])
+    let cores = base.wantedCores
+    try base.append(cluster.removal(of: 1))
+    try appendMany(at: 1, in: cluster)
+    try cluster.download(0, from: [1], cores: cores)
+    // After a restart, the node does not read the log of a removed writer.
+    base = try Autobase(cluster.stores[0], RecordedApplication(), key: base.key)
+    base.delegation = .above(Self.limit)
+    try base.append(cluster.addition(of: 1, isIndexer: false))
+    #expect(try base.view("view").length == UInt64(2 * Self.limit))
+  }
+
+  /// A view without blocks must not keep the key that it had under the change that is undone.
+  @Test(arguments: [0, 1]) func anUndoneRemovalLeavesNoTrace(remover: Int) throws {
+    var cluster = try cluster()
+    try cluster.bases[remover].append(Array(#"{"idle":true}"#.utf8))
+    try cluster.bases[remover].append(cluster.removal(of: 2))
+    try cluster.bases[1 - remover].append(cluster.value("first"))
+    for node in 0...1 { try cluster.download(node, from: [0, 1]) }
+    for node in 0...1 { try cluster.bases[node].advance() }
+    #expect(try cluster.bases[0].system.view.storedBlocks() == cluster.bases[1].system.view.storedBlocks())
   }
 }

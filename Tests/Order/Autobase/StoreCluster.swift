@@ -55,10 +55,12 @@ struct StoreCluster {
   }
 
   /// Lets node `i` download what it wants from the nodes `others`; returns whether blocks arrived.
+  ///
+  /// - Parameter cores: what it has wanted earlier, to be downloaded instead.
   @discardableResult
-  mutating func download(_ i: Int, from others: [Int]) throws -> Bool {
+  mutating func download(_ i: Int, from others: [Int], cores: [WantedCore]? = nil) throws -> Bool {
     var isNew = false
-    for wanted in bases[i].wantedCores {
+    for wanted in cores ?? bases[i].wantedCores {
       for j in others where j != i {
         guard try stores[j].has(key: wanted.key) else { continue }
         let source = try stores[j].get(key: wanted.key)

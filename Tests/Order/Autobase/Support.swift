@@ -37,7 +37,7 @@ final class RecordedApplication: Application {
         let anchor = try host.createAnchor()
         let entry: JSON = ["anchor": text(anchor.key), "length": number(anchor.length)]
         try host.view("view").append([Array(entry.text().utf8)])
-      } else {
+      } else if value["idle"] == nil {
         if value["optimistic"]?.bool == true { try host.ackWriter(node.from) }
         try host.view("view").append([node.value])
       }

@@ -85,22 +85,23 @@ struct AppliedTip {
   /// Drops the records of the last `count` nodes.
   ///
   /// - Returns: in applied order, the first of these nodes that made blocks in the views and did nothing else, with the
-  ///   lengths that the views had after each of them.
+  ///   lengths that the views had after each of them. None if a node changed the indexers, since that changed the keys
+  ///   under which the views are listed, also those of empty views.
   @discardableResult
   mutating func undo(_ count: Int) -> [(node: Checkout, lengths: [UInt64])] {
     var undone: [(node: Checkout, lengths: [UInt64])] = []
-    var left = UInt64(count)
+    var (left, hasNewKeys) = (UInt64(count), false)
     while left > 0, !isEmpty, let record = records.popLast(), let effect = effects.popLast() {
       left -= min(left, record.batch)
       staleFrom = min(staleFrom, next)
+      hasNewKeys = hasNewKeys || record.indexers
       switch effect {
       case .none: continue
       case .blocks(let lengths): undone.append((Checkout(key: record.key, length: record.length), lengths))
       case .other: undone.removeAll()
       }
     }
-    undone.reverse()
-    return undone
+    return hasNewKeys ? [] : undone.reversed()
   }
 
   /// Number of records of the first `count` nodes, and the length of the system view after these nodes.

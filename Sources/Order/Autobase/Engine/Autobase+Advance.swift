@@ -136,8 +136,8 @@ extension Autobase {
     if lifeCycle == .loaded { try catchUp() }
     lifeCycle = .current
     if haveMembersArrived { try openMembers() }
-    isVoting = !queue.isEmpty && isIndexer
-    defer { isVoting = false }
+    localCause = !queue.isEmpty && isIndexer ? .vote : .none
+    defer { localCause = .none }
     while true {
       let taken = try takeRemote()
       try noticeLostTail()

@@ -13,6 +13,8 @@ struct AppliedRound {
   var fork: PendingFork?
   /// Blocks of nodes that were undone, while they may be used again.
   var kept: KeptBlocks?
+  /// Whether a new local value has done more than write to the views.
+  var hasLocalMemberChange = false
 }
 
 extension Autobase {
@@ -23,6 +25,7 @@ extension Autobase {
     // Unlink only at the end: nodes of removed writers are reached through nodes that are already processed.
     defer {
       for node in round.processed { node.unlink() }
+      if round.hasLocalMemberChange { localCause = .memberChange }
       round = AppliedRound()
     }
     round.indexedCount = update.indexed.count
@@ -103,6 +106,7 @@ extension Autobase {
         } else if !batch.isEmpty {
           try delegate(nodeCount: batch.count + update.length - k - localCount)
           effect = try run(batch, node)
+          if case .other = effect, k > update.length - localCount { round.hasLocalMemberChange = true }
         }
       }
       let indexers = system.isIndexerUpdate

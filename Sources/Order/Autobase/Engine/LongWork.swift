@@ -16,6 +16,15 @@ package struct LongWork: Error, @unchecked Sendable {
   package struct Result: @unchecked Sendable { let tip: AppliedTip }
 }
 
+/// What the running step appends to the local log. Any later round of that step may be due only to this.
+enum LocalCause {
+  case none
+  /// Any entry of an indexer. A worker can append a vote instead.
+  case vote
+  /// A value that has changed the members. A worker lacks it and would find nothing to do, so the step is not delegated.
+  case memberChange
+}
+
 extension Autobase {
   /// Whether a base leaves long steps to another one.
   package enum Delegation {
@@ -28,9 +37,9 @@ extension Autobase {
 
   /// - Throws: ``LongWork`` if so many nodes are too many.
   func delegate(nodeCount: Int, _ work: LongWork = LongWork()) throws(LongWork) {
-    if case .above(let limit) = delegation, nodeCount > limit {
+    if case .above(let limit) = delegation, nodeCount > limit, localCause != .memberChange {
       var work = work
-      (work.limits, work.votes) = (intake.limits, work.votes || isVoting)
+      (work.limits, work.votes) = (intake.limits, work.votes || localCause == .vote)
       (delegation, isPassive) = (.waiting(work), true)
     }
     if case .waiting(let work) = delegation { throw work }
