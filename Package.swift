@@ -101,6 +101,7 @@ let package = Package(
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
     .systemLibrary(name: "CMemmem", path: "Sources/C/CMemmem"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
+    .systemLibrary(name: "CStrictSQL", path: "Sources/C/CStrictSQL", pkgConfig: "sqlite3"),
     .systemLibrary(name: "CYaml", path: "Sources/C/CYaml", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
@@ -287,8 +288,8 @@ let package = Package(
       [
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
-        "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram", "ViewToolKit", "Models", "Tables",
+        "Registry", "RegistryNode", "Conflicts", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
+        "ApplyProgram", "ViewToolKit", "Models", "Tables", "CSQLite", "CStrictSQL",
       ]),
     tool(
       "rpc-serve",

@@ -29,7 +29,7 @@ async function follow ([collection, keyText, ...options]) {
       // A node that is catching up may not have reached the schema that adds the collection.
       const found = definition?.collections.find(({ name }) => name === collection)
       const line = found
-        ? JSON.stringify(await (await view.records()).get(found.fullName, key, { checkout }), toJSON)
+        ? JSON.stringify(await (await view.records(checkout)).get(found.fullName, key, { checkout }), toJSON)
         : `reader: waiting for a signed state with the collection ${collection}`
       if (line !== last) console[found ? 'log' : 'error'](last = line)
     } catch (/** @type {any} */ error) {

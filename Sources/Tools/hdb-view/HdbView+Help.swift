@@ -31,6 +31,14 @@ extension HdbView: ToolHelp {
     Count those of one customer:
       hdb-view count orders --where customer=ann
     """,
+    "sql": """
+    Print the sum of each customer's orders:
+      hdb-view sql 'select customer, sum(total) from orders group by 1'
+    """,
+    "export": """
+    Write the signed records to a file for sqlite3 and other programs:
+      hdb-view export --at signed --sqlite shop.db
+    """,
     "watch": """
     Watch the collection orders for three seconds:
       hdb-view watch --collection orders --timeout 3s
@@ -46,6 +54,8 @@ extension HdbView: ToolHelp {
     "diff": """
     Print the unsigned changes; exit with status 1 if there are any:
       hdb-view diff signed
+    Print the writes that undo all changes of orders since the length 2:
+      hdb-view diff --undo --collection orders 2
     """,
     "info": """
     Show the signed state, for example to compare two nodes:

@@ -9,13 +9,15 @@ struct HdbView: ToolCommand {
     abstract: "Query the records of a database and their history, in a store or at another node.",
     discussion: "The view is the log that holds the records. Its length identifies a state of the database.",
     version: Version.current,
-    subcommands: [GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, WatchCommand.self],
+    subcommands: [
+      GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, SQLCommand.self, WatchCommand.self,
+    ],
     groupedSubcommands: [
       CommandGroup(
         name: "More",
         subcommands: [
-          HistoryCommand.self, DiffCommand.self, InfoCommand.self, NodesCommand.self, SchemaCommand.self,
-          ApplyCommand.self,
+          HistoryCommand.self, DiffCommand.self, ExportCommand.self, InfoCommand.self, NodesCommand.self,
+          SchemaCommand.self, ApplyCommand.self,
         ])
     ])
 }

@@ -132,6 +132,10 @@ extension CompactCommand: CompactionHost {
     case .conflicts(let count):
       Messages.warning("the history to delete holds \(counted(count, "conflict")), which this node then cannot show")
       Messages.hint("to keep the lost writes, first save the output of `ab-linearize conflicts --json`")
+    case .unerased(let collection):
+      let (text, remedy) = SchemaDropCommand.unerased(collection)
+      Messages.warning(text)
+      Messages.hint("\(remedy); then compact again")
     case .unsignedChanges:
       Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
     }

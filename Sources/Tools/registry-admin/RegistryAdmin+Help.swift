@@ -95,6 +95,11 @@ extension RegistryAdmin: ToolHelp {
       registry-admin schema add --key id orders.csv
       rpc-call --batch put-orders <orders.csv
     """,
+    "schema drop": """
+    See what would be deleted, and drop the collection stock:
+      registry-admin schema drop --dry-run stock
+      registry-admin schema drop stock
+    """,
     "schema export": """
     Write a JavaScript node into the folder js-node:
       registry-admin schema export js-node
@@ -226,7 +231,7 @@ extension RegistryAdmin: ToolHelp {
       ]
     case "schema add":
       [
-        "Reading the table": "--spelling --missing --first-year --encoding --short-rows"
+        "Reading the table": "--type --spelling --missing --first-year --encoding --short-rows"
       ]
     default: [:]
     }

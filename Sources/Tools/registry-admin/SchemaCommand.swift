@@ -11,7 +11,8 @@ struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
     subcommands: [
-      SchemaInferCommand.self, Show.self, Change.self, SchemaAddCommand.self, SchemaExportCommand.self, Build.self,
+      SchemaInferCommand.self, Show.self, Change.self, SchemaAddCommand.self, SchemaDropCommand.self,
+      SchemaExportCommand.self, Build.self,
       Check.self, Print.self,
     ])
 }

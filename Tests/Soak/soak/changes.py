@@ -4,6 +4,7 @@ from collections import defaultdict
 from typing import Any
 
 from .cluster import Cluster
+from .scenario import SPARE
 
 
 class Changes:
@@ -35,6 +36,8 @@ class Changes:
             end = (view("info") or [{}])[0].get("signedLength", 0)
             changes = view("history", "--at", str(end), "--range", f"{self.length}..") if end > self.length else None
             for change in changes or []:
+                if SPARE in change["collection"]:
+                    continue
                 if not change["value"]["name"].startswith(("soak/", "far/")):
                     self.values[change["value"]["name"]].append(change["value"]["description"] if change["op"] == "put" else None)
                 if change["value"]["name"].startswith("patched-"):

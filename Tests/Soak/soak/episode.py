@@ -21,6 +21,7 @@ class Episode:
     harmed: dict[Node, str] = field(default_factory=dict)  # nothing is expected of these
     away: list[Node] = field(default_factory=list)  # these surely do nothing
     is_compacted: bool = False
+    changes_schema: bool = False
 
     def sound(self) -> list[Node]:
         return [node for node in self.cluster.nodes if node not in self.harmed]

@@ -15,6 +15,7 @@ from .history import Entry
 from .links import Link
 from .node import Node
 from .processes import Process
+from .scenario import SPARE
 
 
 def end_gently(cluster: Cluster, node: Node) -> None:
@@ -145,6 +146,7 @@ def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
 def change_schema(episode: Episode) -> Iterator[None]:
     """Adds an index, perhaps without a majority, and completes that at any node afterwards."""
     cluster, node = episode.cluster, episode.random.choice(episode.sound())
+    episode.changes_schema = True
     schema = json.loads(cluster.admin(node, "schema", "show").output)
     indexes = schema.setdefault("indexes", [])
     # Each index slows every write, so a long run goes on with the last.
@@ -155,6 +157,30 @@ def change_schema(episode: Episode) -> Iterator[None]:
     yield
     node = episode.random.choice(cluster.nodes)
     cluster.wait("recovery", node, "the new schema holds", lambda: cluster.attempt(node, "schema", "set", "schema.json"))
+
+
+def drop_table(episode: Episode) -> Iterator[None]:
+    """Drops a table while all nodes write to it, perhaps without a majority, and adds it again with another type."""
+    cluster, node, mark = episode.cluster, episode.random.choice(episode.sound()), f"{episode.random.getrandbits(32):x}"
+
+    def put(at: Node, name: str, timeout: float) -> bool:
+        return cluster.http(at, "PUT", f"/{SPARE}/{name}-{mark}-{at.name}", timeout, {"size": 1}).status in (200, 201)
+
+    def is_new(at: Node) -> bool:
+        scan = cluster.processes.run(at.tools, "hdb-view", "scan", SPARE, "--json", "--store", at.store, limit=60)
+        return scan.status == 0 and all(record["name"].startswith(f"new-{mark}") for record in scan.lines())
+
+    if SPARE in cluster.admin(node, "schema", "show").output:
+        cluster.attempt(node, "schema", "drop", "--force", SPARE, "--timeout", "2s")
+        for other in episode.sound():
+            put(other, "late", 2)
+    yield
+    cluster.wait("recovery", node, "it has no such table", lambda: cluster.attempt(node, "schema", "drop", "--force", SPARE)
+                 or SPARE not in cluster.admin(node, "schema", "show").output)
+    Path(f"{SPARE}.csv").write_text(f"name,size\nfirst,{episode.random.choice(['1', '1.5'])}\n")
+    cluster.wait("recovery", node, "the table is added", lambda: cluster.attempt(node, "schema", "add", f"{SPARE}.csv"))
+    for other in cluster.nodes:
+        cluster.wait("recovery", other, "its new table has only new records", lambda: put(other, "new", 30) and is_new(other))
 
 
 def delete_late(episode: Episode) -> Iterator[None]:
@@ -287,6 +313,8 @@ EVENTS = [
     Event("rotate", 1, lambda episode: replace(episode, from_backup=False), may_lose),
     Event("restore", 1, lambda episode: replace(episode, from_backup=True), may_lose),
     Event("schema", 2, change_schema, lambda episode: episode.cluster.scenario.database == "own"),
+    Event("drop", 2, drop_table, lambda episode: episode.cluster.scenario.database == "own" and all_are_new(episode)
+          and not episode.changes_schema),
     Event("rot", 3, spoil, lambda episode: episode.victims() and lacks(episode, "lost", "rotten")),
     Event("compact", 4, compact, lambda episode: lacks(episode, "rotten") and not episode.is_compacted),
 ]

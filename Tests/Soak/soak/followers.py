@@ -10,13 +10,15 @@ from typing import Any
 
 from .cluster import Cluster
 from .node import Node
+from .scenario import SPARE
 
 Event = dict[str, Any]  # a change, a truncation or neither, with its position
 
 
 class Follower:
-    def __init__(self, cluster: Cluster, way: str, is_signed: bool, prefix: str = "") -> None:
+    def __init__(self, cluster: Cluster, way: str, is_signed: bool, prefix: str = "", collection: str = "") -> None:
         self.cluster, self.way, self.is_signed, self.prefix = cluster, way, is_signed, prefix
+        self.collection = collection or cluster.scenario.collection
         self.position = "0"
         self.changes: list[Event] = []
 
@@ -35,7 +37,7 @@ class Follower:
                 self.changes.append(event)
 
     def _events(self, node: Node, timeout: float) -> Iterator[Event]:
-        path = f"/changes?collection={self.cluster.scenario.collection}&prefix={self.prefix}&consistency={self._consistency()}"
+        path = f"/changes?collection={self.collection}&prefix={self.prefix}&consistency={self._consistency()}"
         headers = {"Authorization": f"Bearer {self.cluster.token}", "Last-Event-ID": self.position}
         with suppress(OSError, HTTPException), closing(node.connect(timeout)) as connection:
             connection.request("GET", path, None, headers)
@@ -51,7 +53,7 @@ class Follower:
 
     def _calls(self, node: Node, timeout: float) -> Iterator[Event]:
         request = {"since": self.position, "prefix": self.prefix}
-        response = self.cluster.http(node, "POST", f"/calls/list-{self.cluster.scenario.collection}", timeout, request)
+        response = self.cluster.http(node, "POST", f"/calls/list-{self.collection}", timeout, request)
         if response.status == 200:
             yield from response.json()["changes"]
             yield {"position": response.json()["next"]["since"]}
@@ -59,7 +61,7 @@ class Follower:
     def _watch(self, node: Node, timeout: float) -> Iterator[Event]:
         result = self.cluster.processes.run(
             node.tools, "hdb-view", "watch", "--json", "--store", node.store, "--since", self.position, "--timeout", "1ms",
-            "--collection", self.cluster.scenario.collection, "--prefix", self.prefix, "--consistency", self._consistency(),
+            "--collection", self.collection, "--prefix", self.prefix, "--consistency", self._consistency(),
             limit=10 * timeout)
         yield from result.lines() if result.status == 0 else []
 
@@ -73,6 +75,8 @@ class Followers:
         self.random = Random(f"followers {cluster.scenario.seed}")
         self.all = [Follower(cluster, "events", False), Follower(cluster, "events", True, "p"),
                     Follower(cluster, "calls", True), Follower(cluster, "watch", False)]
+        if cluster.scenario.database == "own":
+            self.all += [Follower(cluster, way, way == "calls", collection=SPARE) for way in ("events", "calls", "watch")]
 
     def _nodes(self) -> list[Node]:
         return [node for node in self.cluster.nodes if node.tools is self.cluster.tools and node.tools.knows("0.4.0")]
@@ -86,7 +90,10 @@ class Followers:
         def is_equal(follower: Follower) -> bool:
             node = self.random.choice(self._nodes())
             follower.step(node, 100_000, 1)
-            scan = self.cluster.must(node.tools, "hdb-view", "scan", "--json", "--store", node.store, node=node)
+            if follower.collection == SPARE and SPARE not in self.cluster.admin(node, "schema", "show").output:
+                return True
+            scan = self.cluster.must(node.tools, "hdb-view", "scan", follower.collection, "--json", "--store", node.store,
+                                     node=node)
             return follower.records() == {record["name"]: record.get("description")
                                           for record in scan.lines() if record["name"].startswith(follower.prefix)}
 

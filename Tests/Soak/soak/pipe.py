@@ -13,8 +13,8 @@ PIPE = 'hc-log cat --store "$1" --oplog --writers | ab-linearize order --stdin |
 def compare(cluster: Cluster, node: Node) -> None:
     """Notes the pipe as broken unless its copy has the records and the tree hash of the node."""
     def state(store: str) -> list[str]:
-        info, records = (cluster.must(cluster.tools, "hdb-view", command, "--json", "--store", store, node=node)
-                         for command in ("info", "scan"))
+        info, records = (cluster.must(cluster.tools, "hdb-view", *command, "--json", "--store", store, node=node)
+                         for command in (["info"], ["scan", cluster.scenario.collection]))
         return [info.lines()[0]["treeHash"], records.output]
 
     copy = Path(f"{node.name}.copy")

@@ -181,7 +181,8 @@ def read(caller: Caller, consistency: str) -> Entry:
 def read_with_proof(caller: Caller) -> Entry:
     with caller.record("read", caller.random.choice(KEYS), consistency="signed") as entry:
         # Status 4 is a proof that does not hold, or a state that does not follow one that was signed.
-        result = caller.run(entry, {0: "done", 1: "missing", 4: "broken"}, "hdb-view", "get", "--json", entry.key, "--base",
+        result = caller.run(entry, {0: "done", 1: "missing", 4: "broken"}, "hdb-view", "get", "--json", entry.key,
+                            "--collection", caller.collection, "--base",
                             caller.node.keys["baseKey"], "--peer", caller.node.server, "--identity", "caller.key")
         note_value(caller, entry, result.output)
     return entry

@@ -239,7 +239,8 @@ class Run:
     def _lose_all(self) -> None:
         """One backup must bring back all records and versions, in a cluster that signs."""
         def descriptions(node: Node) -> dict[str, str] | None:
-            result = cluster.processes.run(node.tools, "hdb-view", "scan", "--json", "--store", node.store, limit=60)
+            result = cluster.processes.run(node.tools, "hdb-view", "scan", cluster.scenario.collection, "--json",
+                                           "--store", node.store, limit=60)
             return {record["name"]: record.get("description") for record in result.lines()} if result.status == 0 else None
 
         def is_saved() -> bool:

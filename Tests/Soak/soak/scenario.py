@@ -3,6 +3,8 @@
 from dataclasses import dataclass
 from random import Random
 
+SPARE = "spare"  # a second table of the database `own`, which is dropped and added again
+
 
 @dataclass(frozen=True)
 class Scenario:

@@ -14,7 +14,7 @@ def by_tool(caller: Caller, way: str) -> Entry:
     with caller.record("stranger", way) as entry, TemporaryDirectory(dir=".") as store:
         command = {
             "call": ["rpc-call", "--server", server, f"get-{caller.collection}", json.dumps({"name": "probe"})],
-            "view": ["hdb-view", "get", "probe", "--base", base, "--peer", server],
+            "view": ["hdb-view", "get", "probe", "--collection", caller.collection, "--base", base, "--peer", server],
             "drive": ["hc-drive", "cat", f"model:{MODELS[0]}", "config.json", "--store", store, "--server", server],
         }[way]
         entry.data["got"] = caller.run(entry, {0: "done", 1: "missing", 5: "refused"}, *command).output[:200]

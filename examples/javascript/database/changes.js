@@ -61,6 +61,7 @@ async function check (definition, steps, transaction, isEdit) {
   const changed = new Set(isEdit ? steps.map(({ key }) => hex(key)) : [])
   for (const [i, step] of steps.entries()) {
     const { collection, isPut, key, condition, read, patch } = step
+    if (collection.isDropped) return `CONDITION_FAILED ${i}`
     const stored = (condition !== conditions.none || patch) && await transaction.get(collection.fullName, step.fields)
     if (condition !== conditions.none) {
       const holds = read ? stored && b4a.equals(read, c.encode(encoding(collection.type), stored)) : !stored

@@ -26,6 +26,8 @@ const { common, conditions, encode, ofRegistry, split } = require('./operations'
  * @property {string[]} indexes full names, also of those that are dropped
  * @property {string[]} uniqueIndexes
  * @property {boolean} isEntry whether it is the first of a registry, whose records name models
+ * @property {boolean} isDropped
+ * @property {number[]} ids its own, and those of its indexes
  *
  * @typedef {object} Operation
  * @property {string} name without the namespace
@@ -65,7 +67,7 @@ module.exports = class Definition {
     const fullName = (entry) => `@${entry.namespace}/${entry.name}`
     const unique = new Set(entries.filter((entry) => entry.unique && !entry.deprecated).map(fullName))
     /** @type {Collection[]} */
-    this.collections = entries.filter((entry) => entry.type === 1).map((entry) => ({
+    const collections = entries.filter((entry) => entry.type === 1).map((entry) => ({
       name: entry.name,
       fullName: fullName(entry),
       id: entry.id,
@@ -73,8 +75,13 @@ module.exports = class Definition {
       key: entry.key,
       indexes: entry.indexes,
       uniqueIndexes: entry.indexes.filter((/** @type {string} */ index) => unique.has(index)),
-      isEntry: this.isRegistry && entry.id === 0
+      isEntry: this.isRegistry && entry.id === 0,
+      isDropped: entry.name.includes('~') && !(this.isRegistry && entry.id === 0),
+      ids: entries.filter((other) => other === entry || other.collection === fullName(entry)).map(({ id }) => id)
     }))
+    this.collections = collections.filter(({ isDropped }) => !isDropped)
+    /** These take no writes. Late ones still name them. */
+    this.droppedCollections = collections.filter(({ isDropped }) => isDropped)
     /** @type {{ id: number, isDropped: boolean }[]} of all collections */
     this.indexes = entries.filter((entry) => entry.type === 2)
       .map((entry) => ({ id: entry.id, isDropped: !!entry.deprecated }))
@@ -88,8 +95,8 @@ module.exports = class Definition {
         name,
         id,
         type: requestType,
-        puts: this.collections.find((collection) => name === 'put-' + collection.name),
-        deletes: this.collections.find((collection) => name === 'delete-' + collection.name),
+        puts: collections.find((collection) => name === 'put-' + collection.name),
+        deletes: collections.find((collection) => name === 'delete-' + collection.name),
         program: program && `${program.program}@${program.version}`,
         replyType: program?.replyType
       })

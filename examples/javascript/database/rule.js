@@ -33,7 +33,7 @@ const View = require('./view')
  * @property {Uint8Array} [reply] the last one that was noted here
  */
 
-/** How many records one `reindex` writes again, or how many entries of a dropped index it deletes. */
+/** How many records one `reindex` writes again, or how many entries of a dropped index or collection it deletes. */
 const reindexStep = 500
 /** How many records a program may ask for in one operation. */
 const maximumQuestions = 10000
@@ -193,6 +193,17 @@ const handlers = {
     return b4a.equals(parent, definition.hash) ? adopt(text, definition, view, host) : 'STALE_SCHEMA'
   },
 
+  async drop ({ parent, text, records }, { definition, view, host }) {
+    if (!b4a.equals(parent, definition.hash)) return 'STALE_SCHEMA'
+    const next = load(text, host)
+    const dropped = next.droppedCollections.find(({ id }) => definition.collections.some((old) => old.id === id))
+    if (!dropped || next.isRegistry !== definition.isRegistry) return
+    if (records.byteLength > 0 && !b4a.equals(records, await view.hashOf(dropped.id))) return 'CONDITION_FAILED 0'
+    await view.setNote(`dropped/${dropped.id}`, `${view.core.length}`)
+    await view.setNote('definition', text)
+    for (const id of dropped.ids) await view.setNote(`reindex/${id}`, '')
+  },
+
   async rewrite (keys, { view }) {
     for (const key of keys) await view.rewrite(key)
     await view.setNote('rewritten', '')
@@ -243,10 +254,19 @@ const handlers = {
       }
       return view.setNote(`reindex/${id}`, records.length < reindexStep ? null : c.encode(keyType, records.pop()))
     }
-    for (const { id } of definition.indexes) {
+    for (const { id } of [...definition.indexes, ...definition.droppedCollections].sort((a, b) => a.id - b.id)) {
       if (!await view.note(`reindex/${id}`)) continue
       return view.setNote(`reindex/${id}`, await view.deleteEntries(id, reindexStep) < reindexStep ? null : '')
     }
+  }
+}
+
+/** @type {(text: Uint8Array, host: any) => Definition} Stops the node if it cannot use the definition. */
+function load (text, host) {
+  try {
+    return new Definition(text)
+  } catch (error) {
+    return host.interrupt(`This node cannot use the new schema: ${/** @type {Error} */ (error).message}`)
   }
 }
 
@@ -258,12 +278,7 @@ const handlers = {
  * @returns {Promise<void>}
  */
 async function adopt (text, previous, view, host) {
-  let next
-  try {
-    next = new Definition(text)
-  } catch (error) {
-    return host.interrupt(`This node cannot use the new schema: ${/** @type {Error} */ (error).message}`)
-  }
+  const next = load(text, host)
   if (previous?.isRegistry && !next.isRegistry) return
   await view.setNote('definition', text)
   for (const { id, fullName, indexes } of next.collections) {

@@ -1,6 +1,7 @@
 'use strict'
 
 const b4a = require('b4a')
+const crypto = require('hypercore-crypto')
 const HyperDB = require('hyperdb')
 const Definition = require('./definition')
 const mendLookups = require('./lookup')
@@ -17,6 +18,9 @@ const nothing = {
 
 /** @type {(name: Uint8Array | string) => Uint8Array} */
 const noteKey = (name) => b4a.concat([b4a.from([0xfb]), b4a.from(name)])
+
+/** @type {(id: number) => { gte: Uint8Array, lt: Uint8Array }} An id is below 251: the first byte of its keys. */
+const keysOf = (id) => ({ gte: b4a.from([id]), lt: b4a.from([id + 1]) })
 
 /** The view of a database: a HyperDB, and the notes beside it, one of which is its definition. */
 module.exports = class View {
@@ -48,9 +52,12 @@ module.exports = class View {
     return this.known[0]
   }
 
-  /** @returns {Promise<any>} the HyperDB with the present definition, for `get`, `find` and `changes` */
-  async records () {
-    const definition = await this.definition()
+  /**
+   * @param {number} [length] of an earlier state to check out, whose collections may have been dropped since
+   * @returns {Promise<any>} the HyperDB with the definition of that state, for `get`, `find` and `changes`
+   */
+  async records (length) {
+    const definition = await this.definition(length)
     this.db.setDefinition(definition?.code.database ?? nothing)
     this.db.update()
     return this.db
@@ -151,20 +158,31 @@ module.exports = class View {
   }
 
   /**
-   * Deletes the first entries of an index, in one batch.
+   * Deletes the first entries of an index or a collection, in one batch.
    *
-   * @param {number} id below 251, so it is the first byte of their keys
+   * @param {number} id
    * @param {number} limit
    * @returns {Promise<number>} how many there were
    */
   async deleteEntries (id, limit) {
-    const range = { gte: b4a.from([id]), lt: b4a.from([id + 1]) }
     const keys = []
-    for await (const { key } of this.db.db.createReadStream(range, { limit, update: false })) keys.push(key)
+    for await (const { key } of this.db.db.createReadStream(keysOf(id), { limit, update: false })) keys.push(key)
     const batch = this.db.db.batch()
     for (const key of keys) await batch.del(key)
     await batch.flush()
     return keys.length
+  }
+
+  /**
+   * @param {number} id of a collection
+   * @returns {Promise<Uint8Array>} the hash of all its records
+   */
+  async hashOf (id) {
+    let hash = b4a.alloc(32)
+    for await (const { key, value } of this.db.db.createReadStream(keysOf(id), { update: false })) {
+      hash = crypto.hash([hash, key, value ?? b4a.alloc(0)])
+    }
+    return hash
   }
 
   close () { return this.db.close() }

@@ -126,6 +126,9 @@ package struct DatabaseRule {
       guard parent == definition.asParent else { throw WriteRefusal(.staleSchema) }
       guard case let next = try view.load(text), next.isRegistry else { return .undecodable }
       try view.replace(definition, by: next)
+    case .drop(let parent, let text, let records):
+      guard parent == definition.asParent else { throw WriteRefusal(.staleSchema) }
+      guard try view.drop(from: definition, by: view.load(text), ifRecords: records) else { return .undecodable }
     case .once(let once):
       var seen = IdempotencyTable(view, generationLength: generationLength)
       for write in once.writes {
@@ -175,6 +178,7 @@ package struct DatabaseRule {
         WriteRefusal(
           code, "\(position)", because: "the \(collection.name) \(try collection.keyJSON(change.value)) \(cause)")
       }
+      if collection.isDropped { throw try refusal(.conditionFailed, "belongs to a collection that was dropped") }
       let stored = try change.condition != nil || change.kind == .patch ? view.get(collection, change.value) : .none
       switch (change.condition, stored) {
       case (nil, _), (.absent, .none): break

@@ -24,11 +24,7 @@ extension DatabaseView {
   func reindex() throws {
     if let collection = try incompleteCollections().first { return try fill(collection) }
     guard let id = try definition().droppedIDs.first(where: { try reindexed($0) != nil }) else { return }
-    // Ids take one byte.
-    let entries = try bee.range(
-      KeyRange(gte: [UInt8(clamping: id)], lt: [UInt8(clamping: id + 1)]), limit: Self.reindexCount
-    )
-    .collect()
+    let entries = try bee.range(Self.keys(of: id), limit: Self.reindexCount).collect()
     let batch = try bee.batch()
     for entry in entries { try batch.delete(entry.key) }
     try batch.flush()
@@ -66,5 +62,7 @@ extension DatabaseView {
 }
 
 extension Definition {
-  fileprivate var droppedIDs: [UInt64] { collections.flatMap(\.droppedIndexes).map(\.id).sorted() }
+  var droppedIDs: [UInt64] {
+    (collections.flatMap(\.droppedIndexes).map(\.id) + droppedCollections.flatMap(\.ids)).sorted()
+  }
 }

@@ -12,7 +12,8 @@ package import Hypercore
 /// | note | value |
 /// |---|---|
 /// | `definition` | the text of the ``Definition`` |
-/// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them; empty for a dropped index with entries |
+/// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them; empty for a dropped index or collection with entries |
+/// | `dropped/ID` | the length of the view before that collection was dropped, in decimal |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``IdempotencyTable`` |
 /// | `reply/…` | see ``Replies`` |
@@ -79,10 +80,17 @@ package final class DatabaseView {
     return current.definition
   }
 
-  /// The definition when the log had this length. The first one holds from the start, unless it extends a registry.
+  /// The definition when the log had this length, with the collections that this view still has under their names.
   package func definition(at length: UInt64) throws -> Definition {
+    try storedDefinition(at: length).hiding(droppedIn: definition())
+  }
+
+  /// The definition when the log had this length. The first one holds from the start, unless it extends a registry.
+  package func storedDefinition(at length: UInt64) throws -> Definition {
     let newest = try definition()
     guard newest.isChanged, let block = current.block, block >= length else { return newest }
+    // Block 1 of a registry may lie inside a transaction.
+    if newest.isRegistry, length < 2 { return initial }
     let note = try bee.at(max(length, 2)).get(Self.definitionKey)
     if note == nil, newest.isRegistry { return initial }
     earlier = try load(note?.value ?? [])
@@ -130,7 +138,7 @@ package final class DatabaseView {
     guard length > 1, length < bee.log.length else { return length <= bee.log.length }
     // The last block of a transaction belongs to a record or a note, never to an index. Ids take one byte.
     let first = try bee.get(sequence: length - 1).key.first.map(UInt64.init)
-    guard try first == UInt64(Self.notePrefix) || definition().collections.contains(where: { $0.id == first }) else {
+    guard try first == UInt64(Self.notePrefix) || definition().allCollections.contains(where: { $0.id == first }) else {
       return false
     }
     // A transaction can have several records.
@@ -151,7 +159,7 @@ package final class DatabaseView {
 
   /// Whether the operation `reindex` has anything to do.
   package func needsReindex() throws -> Bool {
-    try definition().collections.flatMap { [$0.id] + $0.droppedIndexes.map(\.id) }.contains { try reindexed($0) != nil }
+    try (definition().collections.map(\.id) + definition().droppedIDs).contains { try reindexed($0) != nil }
   }
 
   /// A block after which neither `reindex` nor `rewrite` has put a record again.

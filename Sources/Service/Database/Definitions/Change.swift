@@ -38,7 +38,9 @@ package struct Change: Sendable {
   }
 
   /// Whether another order of the log entries can refuse it.
-  package var mayBeRefused: Bool { condition != nil || kind == .patch || kind == .put && collection.hasUniqueIndex }
+  package var mayBeRefused: Bool {
+    condition != nil || kind == .patch || kind == .put && collection.hasUniqueIndex || collection.isDropped
+  }
 
   /// Whether doing it twice can differ from doing it once.
   package var isRepeatable: Bool { condition == nil && kind != .patch && (asked == .none || !collection.fillsKey) }

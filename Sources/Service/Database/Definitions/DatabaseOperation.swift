@@ -21,6 +21,7 @@ package enum DatabaseOperation: Sendable {
     case mergeEdit = 0x10_0003
     case eraseReplies
     case configure
+    case drop
 
     package var name: String {
       switch self {
@@ -38,6 +39,7 @@ package enum DatabaseOperation: Sendable {
       case .mergeEdit: "merge-edit"
       case .eraseReplies: "erase-replies"
       case .configure: "configure"
+      case .drop: "drop"
       }
     }
   }
@@ -59,7 +61,9 @@ package enum DatabaseOperation: Sendable {
   case setSchema(parent: Fixed32, text: [UInt8])
   /// The same for a registry, which ignores that one.
   case extend(parent: Fixed32, text: [UInt8])
-  /// One step of putting old records into new indexes, or of emptying a dropped one.
+  /// The same for any database, by a text that drops one collection. `records` is the hash that these must have, or empty.
+  case drop(parent: Fixed32, text: [UInt8], records: [UInt8])
+  /// One step of putting old records into new indexes, or of emptying a dropped index or collection.
   case reindex
   case program(Definition.Program, request: [UInt8])
   /// Only the registry has these.
@@ -119,6 +123,7 @@ package enum DatabaseOperation: Sendable {
       return message(isEdit ? .edit : .write, bytes)
     case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
     case .extend(let parent, let text): return message(.extend, parent.bytes, counted(text))
+    case .drop(let parent, let text, let records): return message(.drop, parent.bytes, counted(text), counted(records))
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
@@ -147,6 +152,7 @@ extension Definition {
     case .mergeEdit: return try .mergeEdit(changes(from: &reader, of: .mergeEdit), replies: reader.uint8() == 1)
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .extend: return isRegistry ? try .extend(parent: reader.fixed32(), text: reader.buffer()) : nil
+    case .drop: return try .drop(parent: reader.fixed32(), text: reader.buffer(), records: reader.buffer())
     case .reindex: return .reindex
     case .configure: return .configure(try reader.value())
     case .once: return .once(try reader.value())
@@ -167,7 +173,8 @@ extension Definition {
   func change(_ message: [UInt8]) throws -> Change? {
     var reader = Reader(message.span.bytes)
     let id = try reader.uint()
-    guard let collection = collections.first(where: { $0.putID == id || $0.deleteID == id }),
+    func isMeant(_ collection: RecordCollection) -> Bool { collection.putID == id || collection.deleteID == id }
+    guard let collection = collections.first(where: isMeant) ?? droppedCollections.first(where: isMeant),
       let route = dispatch.route(id)
     else { return nil }
     return Change(id == collection.putID ? .put : .delete, collection, try storable(from: &reader, route.encoding))
@@ -273,6 +280,10 @@ extension Definition {
       let json = try JSON(parsing: text)
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
     case .extend(_, let text): return common(.extend, ["version": try JSON(parsing: text)["extension"] ?? .null])
+    case .drop(_, let text, let records):
+      let json = try JSON(parsing: text)
+      return common(
+        .drop, ["version": json["extension"] ?? json["version"] ?? .null, "ifUnchanged": .bool(!records.isEmpty)])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .rewrite(let keys): return common(.rewrite, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .eraseReplies(let keys): return common(.eraseReplies, ["keys": .array(keys.map { .string(Hex.encode($0)) })])

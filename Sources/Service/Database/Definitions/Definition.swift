@@ -41,6 +41,8 @@ package final class Definition: Sendable {
   package let dispatch: Dispatch
   package let types: SchemaTypes
   package let collections: [RecordCollection]
+  /// These take no writes and have no methods. History and late writes still name them.
+  package let droppedCollections: [RecordCollection]
   package let programs: [Program]
 
   /// Whether it is that of a registry without an extension.
@@ -82,11 +84,12 @@ package final class Definition: Sendable {
       }
       return found
     }
-    collections = try database.definition.entries.filter { $0.collection != nil }.map {
+    let all = try database.definition.entries.filter { $0.collection != nil }.map {
       try RecordCollection(
         $0, in: database.definition, operations: (operation("put-\($0.name)"), operation("delete-\($0.name)")),
         fills: json["fills"]?.array ?? [], spellings: spellings, isEntries: version == 0 && $0.id == 0, types)
     }
+    (collections, droppedCollections) = (all.filter { !$0.isDropped }, all.filter(\.isDropped))
     programs = try (json["programs"]?.array ?? []).map { item in
       let short = item["operation"]?.string ?? ""
       let found = try operation(short)
@@ -101,6 +104,22 @@ package final class Definition: Sendable {
         fileName: "\(program)@\(version)", pin: Self.pin(in: item))
     }
   }
+
+  private init(_ other: Definition, hiding ids: Set<UInt64>) {
+    (text, hash, version, isRegistry, name) = (other.text, other.hash, other.version, other.isRegistry, other.name)
+    (description, specification, programs) = (other.description, other.specification, other.programs)
+    (database, dispatch, types) = (other.database, other.dispatch, other.types)
+    collections = other.collections.filter { !ids.contains($0.id) }
+    droppedCollections = other.allCollections.filter { $0.isDropped || ids.contains($0.id) }
+  }
+
+  /// This definition without the collections that a later one has dropped, in which their names may mean others.
+  package func hiding(droppedIn later: Definition) -> Definition {
+    let ids = Set(later.droppedCollections.map(\.id))
+    return collections.contains { ids.contains($0.id) } ? Definition(self, hiding: ids) : self
+  }
+
+  package var allCollections: [RecordCollection] { collections + droppedCollections }
 
   static func pin(in program: JSON?) -> Fixed32? {
     program?["sha256"]?.string.flatMap { Hex.decode($0) }.flatMap { Fixed32($0) }
@@ -151,5 +170,10 @@ package final class Definition: Sendable {
   /// The collection with a name, with or without its namespace.
   package func collection(_ name: String) -> RecordCollection? {
     collections.first { $0.name.isExactly(name) || $0.fullName.isExactly(name) }
+  }
+
+  /// The collection of a change in the view's history, which may be dropped.
+  package func historicCollection(_ fullName: String) -> RecordCollection? {
+    collection(fullName) ?? droppedCollections.first { $0.fullName.isExactly(fullName) }
   }
 }

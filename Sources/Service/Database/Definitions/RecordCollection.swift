@@ -33,6 +33,7 @@ package final class RecordCollection: Sendable {
   package let droppedIndexes: [Index]
   /// Whether it has the entries of a registry, to which the versions of models belong.
   package let isEntries: Bool
+  package let isDropped: Bool
   /// Those with a single value, also inside others.
   package let fields: [Field]
   /// The fields that the called node fills in.
@@ -75,6 +76,7 @@ package final class RecordCollection: Sendable {
     let isDropped = { (index: DatabaseEntry) in operations != nil && index.index?.deprecated == true }
     (indexes, droppedIndexes) = (all.filter { !isDropped($0) }.map(index), all.filter(isDropped).map(index))
     self.isEntries = isEntries
+    self.isDropped = operations != nil && !isEntries && Definition.isDropped(entry.name)
     var seen: Set<ExactText> = []
     fields = (Field.all(in: type, table) + indexes.flatMap(\.key)).filter { seen.insert(ExactText($0.path)).inserted }
     self.fills = fills.reduce(into: [:]) { found, item in
@@ -87,6 +89,8 @@ package final class RecordCollection: Sendable {
   }
 
   package var hasUniqueIndex: Bool { indexes.contains(where: \.isUnique) }
+  /// The numbers at the start of all its keys in the view, those of its indexes included.
+  package var ids: [UInt64] { ([id] + (indexes + droppedIndexes).map(\.id)).sorted() }
   package var fillsKey: Bool { key.contains { fills[ExactText($0.path)] != nil } }
 
   package func field(_ path: String) throws(FormError) -> Field {

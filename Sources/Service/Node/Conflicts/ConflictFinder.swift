@@ -81,12 +81,13 @@ package final class ConflictFinder {
     guard !writes.records.isEmpty else { return finding }
     if window?.start ?? .max > first { window = WriteWindow(from: first, to: state.place) }
     try window?.extend(to: state, cache)
-    guard let window else { return finding }
-    let start = max(window.wholeFrom, seen.exactFrom)
+    guard let start = window.map({ max($0.wholeFrom, seen.exactFrom) }) else { return finding }
     if start > first {
       (finding.gap, finding.missingPlace) = (step.blocks.lowerBound...step.blocks.upperBound, start - 1)
     }
-    finding.marks += try replaced(by: writes, clock, window, from: max(start, first))
+    if let window { finding.marks += try replaced(by: writes, clock, window, from: max(start, first)) }
+    // The next write of a backlog needs this one in the window, which would otherwise read it again.
+    window?.add(writes)
     return finding
   }
 

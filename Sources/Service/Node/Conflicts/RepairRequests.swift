@@ -15,6 +15,8 @@ package struct RepairRequests {
 
   /// How many lost writes are no changes of records: those of programs, models and the schema.
   package private(set) var skippedCount = 0
+  /// How many lost writes belong to collections that were dropped.
+  package private(set) var droppedCount = 0
   private let view: DatabaseView
   private let emit: ([Change]) throws -> Void
   private var repairs: [Repair] = []
@@ -31,6 +33,7 @@ package struct RepairRequests {
   package mutating func add(_ conflict: Conflict) throws {
     switch conflict.cause {
     case .replaced(let record, let loser, let winner):
+      guard !record.collection.isDropped else { return droppedCount += 1 }
       let mark = conflict.mark
       var number = repairs.count
       if let last = lastRepairs[record.target], mark.loser.place < repairs[last].place { number = last }
@@ -41,6 +44,7 @@ package struct RepairRequests {
       repairs[number].losers[mark.loser, default: (effect: loser, paths: [])].paths += paths
     case .refused(let outcome):
       guard var changes = conflict.write.changes else { return skippedCount += 1 }
+      guard !changes.contains(where: \.collection.isDropped) else { return droppedCount += 1 }
       if outcome.kind == .ignored {
         // Its caller may have sent it to another node since.
         if try conflict.write.isDecided(in: view) { return }
@@ -66,7 +70,7 @@ package struct RepairRequests {
         if paths.contains(where: \.isEmpty) { isPutBack = true }
       }
       guard try collection.storedJSON(now) != collection.storedJSON(wanted) else { continue }
-      try emit([Change(wanted == .none ? .delete : .put, collection, wanted ?? key, if: .init(now))])
+      try emit([Change(restoring: wanted, over: now, in: collection)])
     }
     for changes in refused { try emit(changes) }
   }
@@ -120,8 +124,4 @@ package struct RepairRequests {
     expected[try change.target()] = .some(after)
     return change
   }
-}
-
-extension Change.Condition {
-  fileprivate init(_ record: Value?) { self = record.map(Self.unchanged) ?? .absent }
 }

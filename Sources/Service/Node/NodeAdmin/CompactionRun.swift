@@ -19,6 +19,8 @@ package struct CompactionRun {
   package enum Caution {
     case trash(count: Int, newestName: String)
     case unsignedChanges
+    /// A drop was interrupted before it had deleted all records.
+    case unerased(collection: String)
     case conflicts(count: Int)
   }
 
@@ -124,6 +126,9 @@ package struct CompactionRun {
     }
     if erases, let trash = try? node.look({ try VersionTable(node.records.bee).trash() }), let newest = trash.first {
       host.notice(.trash(count: trash.count, newestName: newest.name))
+    }
+    for collection in (try? node.look(node.records.unerasedCollections)) ?? [] {
+      host.notice(.unerased(collection: collection.name))
     }
     if erasesReplies, (try? node.look(node.hasUnsignedChanges)) == true { host.notice(.unsignedChanges) }
   }

@@ -1,17 +1,19 @@
 import Autobase
+package import ByteCoding
 package import Definitions
 import Hypercore
+import Hyperschema
 import Registry
 import RegistryNode
 
-/// Changes the schema of a database: `set-schema` or `extend`, its signature, and then the steps that fill new indexes and empty
-/// dropped ones.
+/// Changes the schema of a database: `set-schema`, `extend` or `drop`, its signature, and then the steps that fill new indexes
+/// and empty what is dropped.
 ///
 /// The view tells what remains to do, so any writer can go on after an interruption.
 package struct SchemaChange: Sendable {
   package enum Outcome: Sendable {
     case done
-    /// A concurrent change has taken this version number.
+    /// A concurrent change has taken this version number, or has changed the records of a drop.
     case lost
     /// The wait for a signature has ended in vain. The text tells the user for which one.
     case unsigned(String)
@@ -28,6 +30,8 @@ package struct SchemaChange: Sendable {
   package let operation: DatabaseOperation?
   /// The ticket of ``operation``, once it is appended.
   package var ticket: Ticket?
+  /// For a drop, the name that the collection has afterwards.
+  package private(set) var droppedName: String?
   private var isSigned = false
   /// The length of the view after the last step.
   private var length = UInt64.max
@@ -43,6 +47,17 @@ package struct SchemaChange: Sendable {
     try next.requireCallable(after: present)
     let make = present.isRegistry ? DatabaseOperation.extend : DatabaseOperation.setSchema
     (definition, operation) = (next, make(present.asParent, next.text))
+  }
+
+  /// - Parameters:
+  ///   - collection: one that is dropped already, to go on with its drop.
+  ///   - hash: that of the records, if they must stay as they are.
+  package init(dropping collection: RecordCollection, ifRecords hash: Fixed32?, after present: Definition) throws {
+    let builtIn = present.isRegistry ? Definition.registry.specification.schema.types.map(\.fullName) : []
+    let next = try collection.isDropped ? nil : present.dropping(collection, keeping: builtIn)
+    definition = next ?? present
+    droppedName = definition.droppedCollections.first { $0.id == collection.id }?.name
+    operation = next.map { .drop(parent: present.asParent, text: $0.text, records: hash?.bytes ?? []) }
   }
 
   /// Waits until no member lacks a program of the new schema, or the time is over. Members report new programs with a delay.
@@ -92,7 +107,8 @@ package struct SchemaChange: Sendable {
       }
       isSigned = true
     }
-    let wait = Step.wait("the newest step of filling the indexes is recorded")
+    let wait = Step.wait(
+      "the newest step of \(droppedName != nil ? "deleting the records" : "filling the indexes") is recorded")
     guard try node.records.needsReindex() else {
       return try node.records.at(view.signedLength)?.needsReindex() == false ? .done : wait
     }

@@ -31,8 +31,9 @@ extension RegistryNode {
       let (log, database) = (try viewLog(), try records.database())
       let signedLength = try base.view(RegistryView.name).signedLength
       let many = 8_192
+      let schema = try records.definition().database
       return try definition().collections.compactMap { collection -> (collection: RecordCollection, count: Int)? in
-        let known = try EntryCount(of: collection.fullName, storedWith: log)
+        let known = try EntryCount(of: schema.countName(of: collection.fullName), storedWith: log)
         if signedLength - min(signedLength, known?.length ?? 0) <= lag {
           return (collection, try EntryCount.count(collection.fullName, in: database, from: known))
         }

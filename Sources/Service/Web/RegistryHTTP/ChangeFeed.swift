@@ -65,7 +65,7 @@ public final class ChangeFeed: @unchecked Sendable {
     let portion = try service.read(&moved, for: state)
     var text = cursor.position == nil ? Array("retry: 2000\n".utf8) : []
     for event in portion.events {
-      let json = JSON.object(try event.json(in: service.node.records.definition()))
+      let json = JSON.object(try event.json(in: portion.definition ?? service.node.records.definition()))
       text += Array("id: \(event.position)\ndata: ".utf8) + json.utf8() + [0x0a, 0x0a]
     }
     if let position = portion.progress { text += "id: \(position)\n\n".utf8 }

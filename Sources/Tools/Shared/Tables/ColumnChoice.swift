@@ -21,7 +21,7 @@ struct ColumnChoice {
     if column.hasOtherThanText {
       kind = kinds == [.int, .float64] ? .float64 : kinds == [.int, .bigint] ? .bigint : .json
       if kinds.count == 1 { kind = column.kinds[0] }
-    } else if column.choice?.form == "text" {
+    } else if column.choice?.form == "text" || givenType == "string" {
       kind = .string
     } else if kinds == [.int] || kinds.isEmpty && column.choice?.number != nil {
       chooseNumber(customs)
@@ -32,6 +32,7 @@ struct ColumnChoice {
     } else {
       explainText(isOfTable: customs.separator != nil)
     }
+    takeGivenType()
     if column.isInKey, !column.hasOtherThanText, !isUnique {
       (kind, spelling, example, warning) = (.string, ColumnSpelling(), nil, nil)
       reason = "different cells would be the same key"
@@ -44,11 +45,14 @@ struct ColumnChoice {
   }
 
   var name: String { column.name }
-  var keyType: String { kind == .int && !hasNegative ? "uint" : kind.rawValue }
-  var valueCount: Int { column.count + (kind == .string ? column.emptyTextCount + column.missing.count : 0) }
+  var givenType: String? { column.givenType }
+  var type: String { givenType == "uint" ? keyType : kind.rawValue }
+  var keyType: String { kind == .int && !hasNegative && givenType != "int" ? "uint" : kind.rawValue }
+  var valueCount: Int { kind == .string ? keyCount + column.emptyTextCount : column.count }
   /// The rows whose cell can be in a key.
   var keyCount: Int {
-    kind == .string ? column.count + column.missing.count : [.int, .date].contains(kind) ? column.count : 0
+    guard kind == .string else { return [.int, .date].contains(kind) ? column.count : 0 }
+    return column.count + column.commonWordCount + column.missing.count
   }
   var isUnique: Bool { kind == .string ? column.seen != nil : column.keepsCellsApart(spelling.date) }
 
@@ -64,6 +68,17 @@ struct ColumnChoice {
     let words = kind == .string ? [] : column.missing.words
     let none = words.isEmpty ? nil : "; \(words.joined(separator: " or ")) is no value"
     return [reason.map { ", since \($0)" }, example.map { "; \($0)" }, none, origin].compactMap(\.self).joined()
+  }
+
+  /// Takes the type of `--type` if it holds every cell.
+  private mutating func takeGivenType() {
+    guard let given = givenType.flatMap({ ColumnSurvey.Kind(rawValue: $0 == "uint" ? "int" : $0) }), given != kind
+    else {
+      return
+    }
+    if given == .json { (spelling, example) = (ColumnSpelling(), nil) }
+    guard column.count == 0 || given == .json || given == .float64 && kind == .int else { return }
+    (kind, reason, warning, isUndecided) = (given, nil, nil, false)
   }
 
   private func option(_ form: String) -> String { SurveyOptions.typed("spelling", "\(name)=\(form)") }

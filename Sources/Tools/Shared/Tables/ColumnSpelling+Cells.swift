@@ -27,7 +27,6 @@ extension ColumnSpelling {
       doubts.append("has a decimal point here, but its spelling is 1.234,5: a cell like 1.234 is read as 1234")
       return json
     }
-    if reading.hasLeadingZero { doubts.append("has zeros in front, which a number does not keep") }
     guard let other = parts?.reading(number.other), other.text != reading.text else { return json }
     if isWhole, !reading.fraction.isEmpty {
       throw FormError(

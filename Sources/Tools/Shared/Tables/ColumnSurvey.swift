@@ -9,11 +9,15 @@ struct ColumnSurvey {
 
   let name: String
   let choice: SurveyOptions.Choice?
+  /// From `--type`.
+  let givenType: String?
   /// What the header has, if the column needed another name.
   var header: String?
   private(set) var count = 0
-  /// The cells that only text keeps apart from none: two quotation marks, and `NA` and its like.
+  /// The cells of two quotation marks, which only text keeps apart from none.
   private(set) var emptyTextCount = 0
+  /// The cells like `NA`, which mean no value outside text in every table.
+  private(set) var commonWordCount = 0
   /// The further words for no value that it has, and how many cells they are.
   private(set) var missing: (words: [String], count: Int) = ([], 0)
   /// Whether JSON has had values that a field of text would refuse.
@@ -44,7 +48,7 @@ struct ColumnSurvey {
 
   init(_ name: String, mayBeKey: Bool, _ options: SurveyOptions) {
     let choice = options.choice(for: name)
-    (self.name, self.choice) = (name, choice)
+    (self.name, self.choice, givenType) = (name, choice, options.type(of: name))
     isInKey = options.key.map(TableHeader.fieldName).containsExactly(name)
     dates = DateSurvey(chosen: choice?.date, firstYear: options.firstYear)
     if mayBeKey || isInKey { seen = ([], [], []) }
@@ -63,8 +67,13 @@ struct ColumnSurvey {
 
   mutating func add(_ cell: SampleCell) {
     let (text, size) = (cell.text, cell.text.utf8.count)
-    let mayBeWord = size <= 7 && text.utf8.last?.isDigit != true
-    if size == 0 || mayBeWord && TableReader.wordsForNone.contains(text) { return emptyTextCount += 1 }
+    if size == 0 { return emptyTextCount += 1 }
+    // A key always has a value, so NA is Namibia there.
+    let mayBeWord = !isInKey && size <= 7 && text.utf8.last?.isDigit != true
+    if mayBeWord, TableReader.wordsForNone.contains(text) {
+      commonWordCount += 1
+      return noteKey(text, value: Int?.none)
+    }
     if let word = mayBeWord && Self.wordsForNone.contains(text) ? text : given.missingWord(text) {
       if !missing.words.contains(word) { missing.words.append(word) }
       missing.count += 1

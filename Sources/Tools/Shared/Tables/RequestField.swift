@@ -15,6 +15,8 @@ package struct RequestField: Sendable {
   /// What it is stored as when it has no value, if that looks like one.
   package var standIn: String?
   var spelling: ColumnSpelling?
+  var isInKey = false
+  var isUnsignedKey = false
 
   package init(name: String, isRequired: Bool = false, cell: CellType = .json, otherName: String? = nil) {
     (self.name, self.isRequired, self.cell, self.otherName) = (name, isRequired, cell, otherName)
@@ -31,6 +33,9 @@ package struct RequestField: Sendable {
   package func spelled(in collection: RecordCollection) -> RequestField {
     var field = self
     field.spelling = collection.spellings[name]
+    field.isInKey = collection.key.contains { $0.path.isExactly(name) }
+    let inKey = field.isInKey ? collection.types.structure(collection.type)?.fields : nil
+    field.isUnsignedKey = inKey?.contains { $0.name.isExactly(name) && $0.type.hasPrefix("uint") } == true
     return field
   }
 

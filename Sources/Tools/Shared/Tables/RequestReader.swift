@@ -54,6 +54,9 @@ package struct RequestReader: ~Copyable {
     return source.warning.map { [$0] + warnings } ?? warnings
   }
 
+  /// The members that have a column; nil unless it reads a table.
+  package var header: [RequestField]? { if case .table(let table) = form { table.named } else { nil } }
+
   /// Whether ``next()`` will probably return without waiting.
   package var isReady: Bool {
     if case .values(let splitter) = form, splitter.hasRest { return true }

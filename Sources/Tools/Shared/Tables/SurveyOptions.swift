@@ -24,9 +24,29 @@ package struct SurveyOptions: ParsableArguments {
     }
   }
 
+  /// An argument of `--type`.
+  struct GivenType {
+    let column: String
+    let name: String
+
+    static let names = ["string", "int", "uint", "float64", "date", "bool", "json"]
+
+    init(_ text: String) throws {
+      guard let sign = text.lastIndex(of: "="), case let name = String(text[sign...].dropFirst()),
+        Self.names.contains(name)
+      else { throw ValidationError("expected COLUMN= and one of \(Self.names.joined(separator: ", "))") }
+      (column, self.name) = (TableHeader.fieldName(String(text[..<sign])), name)
+    }
+  }
+
   @Option(
     help: ArgumentHelp("A column of the key; repeatable (default: one that fits, or a new id).", valueName: "column"))
   var key: [String] = []
+
+  @Option(
+    help: ArgumentHelp("The type of a column, such as price=float64; repeatable.", valueName: "column=type"),
+    transform: { try GivenType($0) })
+  var type: [GivenType] = []
 
   @Option(
     help: ArgumentHelp(
@@ -53,8 +73,11 @@ package struct SurveyOptions: ParsableArguments {
   /// The name of an option that the user has given.
   package var firstGiven: String? {
     if !key.isEmpty { return "--key" }
+    if !type.isEmpty { return "--type" }
     return !spelling.isEmpty ? "--spelling" : !missing.isEmpty ? "--missing" : firstYear.map { _ in "--first-year" }
   }
+
+  func type(of column: String) -> String? { type.last { $0.column.isExactly(column) }?.name }
 
   func choice(for column: String) -> Choice? { spelling.last { $0.column?.isExactly(column) == true } }
 

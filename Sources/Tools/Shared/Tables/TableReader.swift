@@ -17,6 +17,8 @@ final class TableReader {
   private let columns: [MemberName]
   /// The member of each column that has one.
   private let fields: [RequestField?]
+  /// The members that have a column.
+  let named: [RequestField]
   private let takesEmptyRows: Bool
   /// The remark on each column that needs one.
   private let remarks: [String?]
@@ -67,6 +69,7 @@ final class TableReader {
       warnings.append("the header is one cell short, so the first column is taken for names of rows, as in R")
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
+    named = found.compactMap(\.self)
     takesEmptyRows = !fields.contains(where: \.isRequired)
     remarks = best.columns.enumerated().map { place, column in
       column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
@@ -201,8 +204,10 @@ final class TableReader {
       }
       var doubts: [String] = []
       do throws(FormError) {
-        object[field.name] = try (field.spelling ?? ColumnSpelling()).value(
+        let value = try (field.spelling ?? ColumnSpelling()).value(
           cell, field.cell, separator: separator, doubts: &doubts)
+        object[field.name] = value
+        if let doubt = field.doubt(about: cell, readAs: value) { doubts.append(doubt) }
       } catch {
         throw error.inside(field.name)
       }

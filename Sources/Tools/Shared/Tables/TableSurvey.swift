@@ -120,10 +120,20 @@ package struct TableSurvey {
         .usage, "\(source): \(name) cannot be read as \(choice.form)" + (column.reason.map { ", since \($0)" } ?? ""),
         hint: header == nil ? "spellings are for tables, not for JSON" : "--missing names a cell that means no value")
     }
+    for given in options.type {
+      guard case let column = try column(given.column), column.type != column.givenType else { continue }
+      throw ToolError(
+        .usage,
+        "\(source): \(column.name) cannot have the type \(given.name), since "
+          + (column.reason
+            ?? (column.kind == .int && given.name == "uint"
+              ? "it has a negative number" : "it is read as \(column.type)")),
+        hint: "--spelling and --missing say how to read its cells")
+    }
     warnings += columns.compactMap { column in column.warning.map { "\(column.name): \($0)" } }
     guard let cells = header?.cells else { return }
-    if cells.allSatisfy({ Double($0) != nil }), cells.contains(where: { Int($0) == nil }) {
-      warnings.append("the header has only numbers: if it is a row, put a line with names above it")
+    if let cell = header?.cellOfData(above: surveys, firstRecord, options) {
+      warnings.append("the header looks like data, such as \(cell): if it is a row, put a line with names above it")
     }
     let words = firstRecord[cells.first ?? ""]?.string?.split(separator: " ") ?? []
     if cells.count == 1, words.count(where: { Double($0) != nil }) > 1 {
@@ -150,7 +160,7 @@ package struct TableSurvey {
     }
     var fields = columns.map { column -> (json: JSON, text: String) in
       let (isKey, empty) = (key.containsExactly(column.name), rowCount - column.valueCount)
-      let type = isKey ? column.keyType : column.kind.rawValue
+      let type = isKey ? column.keyType : column.type
       var field = JSONObject([("name", .string(column.name)), ("type", .string(isKey ? type : type + "?"))])
       if isKey { field["required"] = true }
       var spelling = column.spelling

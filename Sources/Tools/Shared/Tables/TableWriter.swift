@@ -12,8 +12,10 @@ package final class TableWriter {
   /// Writes the header.
   ///
   /// - Parameter isExact: whether to leave texts as they are, although spreadsheets would take them for formulas.
-  package init(_ fields: [RequestField], of collection: RecordCollection, isExact: Bool) throws(ToolError) {
-    (self.fields, self.isExact) = (fields.map { $0.spelled(in: collection) }, isExact)
+  package init(
+    _ fields: [RequestField], of collection: RecordCollection? = nil, isExact: Bool
+  ) throws(ToolError) {
+    (self.fields, self.isExact) = (fields.map { collection.map($0.spelled) ?? $0 }, isExact)
     try output.line(fields.map { quoted($0.name) }.joined(separator: ","))
   }
 

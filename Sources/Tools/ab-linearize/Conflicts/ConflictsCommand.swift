@@ -29,9 +29,7 @@ struct ConflictsCommand: ParsableCommand {
     let (input, output) = (try ConflictInput(sources, hex: options.hex), Output.standard())
     let finder = try ConflictFinder(input.order, since: since)
     var (gaps, counts) = (ConflictGaps(since: since), ConflictCounts())
-    var repairs = RepairRequests(input.order.view) { changes in
-      try output.line(["changes": .array(try changes.map { try $0.json() })] as JSON)
-    }
+    var repairs = RepairRequests(input.order.view) { try output.line(Change.request($0)) }
     while let finding = try finder.next() {
       gaps.add(finding.gap)
       for mark in finding.marks where mark.kind == kind ?? mark.kind && since.map({ mark.position > $0 }) != false {
@@ -59,6 +57,10 @@ struct ConflictsCommand: ParsableCommand {
         "left out \(counted(repairs.skippedCount, "call")) of programs, models or the schema, which no request can repeat"
       )
       Messages.hint("without --requests, the list shows their requests")
+    }
+    if repairs.droppedCount > 0 {
+      Messages.warning("left out \(counted(repairs.droppedCount, "write")) to collections that were dropped")
+      Messages.hint("without --requests, the list shows their records, which you can put into a later collection")
     }
     try input.warn(of: gaps, since: since, after: finder.state)
   }

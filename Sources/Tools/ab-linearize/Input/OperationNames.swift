@@ -19,8 +19,9 @@ struct ShownOperation {
 struct OperationNames {
   /// Nil for a base that is no database.
   private let initial: Definition?
-  /// The definitions that log entries have set, with their places in the order.
-  private var later: [(place: UInt64, definition: Definition)] = []
+  /// The definitions that log entries have set, with their places in the order. Only the records tell whether a drop held, so
+  /// it changes no names, and its hash is one more that the next definition may have as its parent.
+  private var later: [(place: UInt64, definition: Definition, drops: [Fixed32])] = []
 
   /// Logs alone do not tell whether they belong to a registry, but values of other programs hardly look like its own.
   ///
@@ -48,10 +49,12 @@ struct OperationNames {
   mutating func note(_ value: [UInt8]?, at place: UInt64) {
     while let last = later.last, last.place >= place { later.removeLast() }
     guard let present = definition, let (parent, text, extends) = Self.schema(in: value),
-      extends == present.isRegistry ? parent == present.asParent : place == 0,
+      case let drops = later.last?.drops ?? [],
+      extends ?? present.isRegistry == present.isRegistry
+        ? parent == present.asParent || drops.contains(parent) : place == 0,
       let definition = try? Definition(text: text)
     else { return }
-    later.append((place, definition))
+    later.append(extends == nil ? (place, present, drops + [definition.hash]) : (place, definition, []))
   }
 
   /// Takes the definitions in logs whose values are not read in order.
@@ -63,7 +66,7 @@ struct OperationNames {
     for log in logs {
       for length in 1..<log.length + 1 {
         guard let message = log.message(length), let value = message.value,
-          Self.schema(in: value)?.extends == isRegistry
+          let schema = Self.schema(in: value), schema.extends ?? isRegistry == isRegistry
         else {
           continue
         }
@@ -78,15 +81,15 @@ struct OperationNames {
     logs.contains { log in log.message(1).map { $0.heads.isEmpty && schema(in: $0.value)?.extends == false } == true }
   }
 
-  private static let starts = [DatabaseOperation.setSchema, DatabaseOperation.extend].compactMap {
-    try? $0(Fixed32(), []).encoded().dropLast(33)
-  }
+  private static let starts = [DatabaseOperation.Common.setSchema, .extend, .drop].map { prefixed($0.rawValue, []) }
 
-  private static func schema(in value: [UInt8]?) -> (parent: Fixed32, text: [UInt8], extends: Bool)? {
+  /// - Returns: with nil for `extends` in a drop, which any database can have.
+  private static func schema(in value: [UInt8]?) -> (parent: Fixed32, text: [UInt8], extends: Bool?)? {
     guard let value, starts.contains(where: value.starts) else { return nil }
     return switch try? Definition.registry.operation(value) {
     case .setSchema(let parent, let text): (parent, text, false)
     case .extend(let parent, let text): (parent, text, true)
+    case .drop(let parent, let text, _): (parent, text, nil)
     default: nil
     }
   }

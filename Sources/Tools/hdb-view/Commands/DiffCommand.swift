@@ -1,5 +1,10 @@
 import ArgumentParser
+import ByteCoding
 import HyperDB
+import Hyperbee
+import Hypercore
+import IndexEncoder
+import Registry
 import ToolKit
 
 struct DiffCommand: ParsableCommand {
@@ -9,6 +14,12 @@ struct DiffCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
   @OptionGroup var options: OutputOptions
+
+  @Option(name: .customLong("collection"), help: ArgumentHelp("Only records of this collection.", valueName: "name"))
+  var collection: String?
+
+  @Flag(name: .customLong("undo"), help: "Print the requests for `rpc-call --batch write` that undo the differences.")
+  var undoes = false
 
   @Argument(help: "The length before: a number, or signed.")
   var before: LengthArgument
@@ -20,17 +31,72 @@ struct DiffCommand: ParsableCommand {
     let opened = try OpenView(location, view, isPast: before.isNumber && after?.isNumber == true)
     let state = try opened.current()
     let specification = try opened.read { try opened.specification(of: state) }
-    let writer = ChangeWriter(specification, options)
-    var differences = try opened.read {
-      let (left, right) = (try state.length(before, specification), try state.length(after, specification))
-      return try state.database(specification, at: state.length).differences(from: left, to: right)
+    let entry = try collection.map { try specification.collection(named: $0) }
+    let left = try opened.read { try state.length(before, specification) }
+    let right = try opened.read { try state.length(after, specification) }
+    let dropped = try opened.read { try Self.dropped(named: entry, after: min(left, right), specification, state) }
+    if let name = dropped.first?.name.prefix(while: { $0 != "~" }) {
+      let hint = "`hdb-view find \(name) --at \(min(left, right)) --csv` prints the records that it had"
+      guard !undoes else {
+        throw ToolError(
+          .refused, "\(name) was dropped since, so no write brings its records back",
+          hints: [hint] + (entry == nil ? ["--collection undoes the changes of another collection"] : []))
+      }
+      Messages.warning("\(name) was dropped since, and is called \(dropped[0].name) here")
     }
+    let names = entry.map { [$0.name] + dropped.map(\.fullName) }
+    var differences = try opened.read {
+      try state.database(specification, at: state.length).differences(from: left, to: right)
+    }
+    func forEachDifference(_ body: (DifferenceIterator.Difference) throws -> Void) throws {
+      try opened.forEach({ try differences.next() }) {
+        if names?.containsExactly($0.collection) != false { try body($0) }
+      }
+    }
+    if undoes {
+      var writer = try UndoWriter(opened, state, specification, before: left)
+      try forEachDifference { try writer.write($0) }
+      try writer.finish()
+      return try tellWriters(of: min(left, right)..<max(left, right), names, opened, state, specification)
+    }
+    let writer = ChangeWriter(specification, options)
     var differs = false
-    try opened.forEach({ try differences.next() }) { difference in
+    try forEachDifference { difference in
       differs = true
       try writer.write(difference)
     }
     try writer.flush()
     if differs { throw NegativeAnswer() }
+  }
+
+  /// The collections that were dropped after a length, and had the name of an entry, if there is one.
+  private static func dropped(
+    named entry: SpecificationEntry?, after length: UInt64, _ specification: Specification, _ state: ViewState
+  ) throws -> [RecordCollection] {
+    try (specification.definition?.droppedCollections ?? []).filter { collection in
+      try entry.map { collection.fullName.hasPrefix($0.name + "~") } != false
+        && DatabaseView.lastLength(of: collection, in: Hyperbee(state.log)).map { $0 >= length } == true
+    }
+  }
+
+  /// In a cluster, the blocks may have the writes of others, too, or only those: lengths shift until they are signed.
+  private func tellWriters(
+    of blocks: Range<UInt64>, _ collections: [String]?, _ opened: OpenView, _ state: ViewState,
+    _ specification: Specification
+  ) throws {
+    guard try opened.read({ try state.writers?.names().count ?? 0 }) > 1, blocks.lowerBound >= state.cut.start else {
+      return
+    }
+    var changes = try opened.read {
+      try state.database(specification, at: state.length)
+        .changes(Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)))
+    }
+    var counts: [String: Int] = [:]
+    try opened.forEach({ try changes.next().map { try AuthoredChange($0, in: state) } }) { authored in
+      guard collections?.containsExactly(authored.change.collection) != false else { return }
+      counts[authored.distinctName ?? authored.writer.map(options.text) ?? "an unknown node", default: 0] += 1
+    }
+    let parts = counts.sorted { $0.key < $1.key }.map { "\(counted($0.value, "change")) by \(SafeText.line($0.key))" }
+    if !parts.isEmpty { Messages.note("these writes undo \(parts.joined(separator: ", "))") }
   }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Corestore
 import HyperDB
+import Hyperbee
 import Hypercore
 import Registry
 import RegistryNode
@@ -62,11 +63,14 @@ struct WatchCommand: ParsableCommand {
       let (portion, changes) = try opened.read {
         let state = try opened.current()
         if dueLength == nil || deadline.map({ clock.now < $0 }) != false { dueLength = state.length }
-        let source = opened.changeSource(state) {
-          // Any new block may hold another definition.
-          specification = try opened.specification(of: state)
-          return state.database(specification, at: state.length)
+        // Any new block may hold another definition.
+        specification = try opened.specification(of: state)
+        let end = try specification.definition.flatMap {
+          try DatabaseView.lengthBeforeDrop(of: $0, in: Hyperbee(state.log), signed: state.signedLength)
         }
+        if let end { specification = try opened.specification(of: state, at: end) }
+        var source = opened.changeSource(state) { state.database(specification, at: end ?? state.length) }
+        (source.definition, source.end) = (specification.definition, end)
         let portion = try moved.read(source, limit: left) { isCurrent }
         return (portion, try portion.events.map { try $0.change.map { try AuthoredChange($0, in: state) } })
       }

@@ -91,7 +91,7 @@ struct FieldTypes {
     return found.value
   }
 
-  private static func isNumber(_ type: String) -> Bool {
+  static func isNumber(_ type: String) -> Bool {
     type == "uint" || type == "int" || type == "port" || type == "lexint"
       || ["uint", "int"].contains { type.hasPrefix($0) && UInt8(type.dropFirst($0.count)) != nil }
   }
@@ -132,7 +132,7 @@ struct FieldTypes {
     return JSON(value)
   }
 
-  private func json(_ value: Value, _ field: FieldDefinition, _ options: OutputOptions) -> JSON {
+  func json(_ value: Value, _ field: FieldDefinition, _ options: OutputOptions) -> JSON {
     if field.array == true, let items = value.array { return .array(items.map { json($0, field.type, options) }) }
     if field.record == true, let record = value.record {
       return .object(JSONObject(record.members.map { ($0, json($1, field.type, options)) }))

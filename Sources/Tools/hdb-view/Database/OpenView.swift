@@ -229,7 +229,8 @@ final class OpenView {
       return assumed
     }
     let view = DatabaseView(state.log, initial: .registry)
-    do { return Specification(try length.map { try view.definition(at: $0) } ?? view.definition()) } catch let error
+    do { return Specification(try length.map { try view.storedDefinition(at: $0) } ?? view.definition()) } catch let
+      error
       as LogError
     {
       // The first definition is the first record, and its key begins like that of every note.

@@ -123,16 +123,21 @@ extension Specification {
   var collections: [SpecificationEntry] { entries.filter { $0.definition.collection != nil } }
 
   var entries: [SpecificationEntry] {
-    // Our nodes empty an index that is dropped.
-    database.definition.entries.filter { definition == nil || $0.index?.deprecated != true }.map {
-      SpecificationEntry($0, self)
-    }
+    // Our nodes empty what is dropped.
+    database.definition.entries
+      .filter { definition == nil || $0.index?.deprecated != true && !Definition.isDropped($0.name) }
+      .map { SpecificationEntry($0, self) }
+  }
+
+  /// With the dropped ones, whose changes stay in the history.
+  var allCollections: [SpecificationEntry] {
+    database.definition.entries.filter { $0.collection != nil }.map { SpecificationEntry($0, self) }
   }
 
   /// Finds a collection or index by its name, with or without the namespace. An index may also go without the name of its
   /// collection, as in calls: `by-type` for `entry-by-type`.
   func entry(named name: String) throws -> SpecificationEntry {
-    let entries = entries
+    let entries = definition != nil && Definition.isDropped(name) ? allCollections : entries
     if let exact = entries.first(where: { $0.name.isExactly(name) }) { return exact }
     var found = entries.filter { $0.definition.name.isExactly(name) }
     if found.isEmpty { found = entries.filter { $0.definition.name.isExactly("\($0.collection.name)-\(name)") } }

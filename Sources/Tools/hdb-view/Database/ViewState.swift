@@ -111,7 +111,7 @@ struct ViewState {
 
   /// The number of records of a collection, or of keys of an index.
   func count(_ name: String, of database: HyperDB) throws -> Int {
-    try EntryCount.count(name, in: database, from: counted(name))
+    try EntryCount.count(name, in: database, from: counted(database.schema.countName(of: name)))
   }
 
   /// Whether a transaction ended at this length. Index keys are written before their record, so the last block of a

@@ -32,7 +32,7 @@ final class ChangeWriter {
   init(_ specification: Specification, _ options: OutputOptions) {
     self.specification = specification
     self.options = options
-    entries = Dictionary(specification.collections.map { (ExactText($0.name), $0) }) { first, _ in first }
+    entries = Dictionary(specification.allCollections.map { (ExactText($0.name), $0) }) { first, _ in first }
   }
 
   func write(_ authored: AuthoredChange) throws {

@@ -14,25 +14,31 @@ final class RecordWriter {
   }
 
   private let options: OutputOptions
-  private let types: FieldTypes
-  private let structure: String
+  private let json: (Value) -> JSON
   private let columns: [String]
+  private let header: [String]
   private let output = Output.standard()
   private var page: [[String]] = []
   private var layout: Layout?
   private var count: UInt64 = 0
 
-  init(_ entry: SpecificationEntry, _ specification: Specification, _ options: OutputOptions) {
-    self.options = options
-    types = specification.types
-    structure = entry.structure
-    columns = types.members(of: structure)
+  convenience init(_ entry: SpecificationEntry, _ specification: Specification, _ options: OutputOptions) {
+    let (types, structure) = (specification.types, entry.structure)
+    self.init(columns: types.members(of: structure), options, title: Self.title) { types.json($0, structure, options) }
+  }
+
+  init(
+    columns: [String], _ options: OutputOptions, title: (String) -> String = SafeText.line,
+    json: @escaping (Value) -> JSON = { JSON($0) }
+  ) {
+    (self.columns, header, self.options, self.json) = (columns, columns.map(title), options, json)
     output.atEnd { [self] () throws(ToolError) in try writePage() }
   }
 
-  func write(_ record: Value) throws {
+  func write(_ record: Value) throws { try write(row: json(record)) }
+
+  func write(row json: JSON) throws {
     count += 1
-    let json = types.json(record, structure, options)
     guard !options.json else { return try output.line(json) }
     let cells = columns.map { json[$0].map(RecordWriter.cell) ?? "-" }
     // Characters that are escaped on a terminal take more room there.
@@ -47,7 +53,7 @@ final class RecordWriter {
 
   /// Writes a single record, with one line for each field.
   func writeAlone(_ record: Value) throws {
-    let json = types.json(record, structure, options)
+    let json = json(record)
     if options.json {
       try output.line(json)
     } else {
@@ -60,7 +66,6 @@ final class RecordWriter {
 
   private func writePage() throws(ToolError) {
     guard !page.isEmpty else { return }
-    let header = columns.map { RecordWriter.title($0) }
     var widths = header.map(\.count)
     for row in page { for (i, cell) in row.enumerated() { widths[i] = max(widths[i], cell.count) } }
     defer { page.removeAll(keepingCapacity: true) }

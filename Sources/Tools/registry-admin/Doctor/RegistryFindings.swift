@@ -16,7 +16,7 @@ struct RegistryFindings {
       Finding.warn("database", $0, hint: "see hdb-program(5)")
     }
     return [.ok("database", definition.title)] + wrong
-      + report.schema.gaps.map { .warn("database", $0, hint: KnownSchema.completion) }
+      + report.schema.gaps.map { .warn("database", $0.text, hint: $0.remedy) }
       + definition.missingPrograms(in: report.storage).map {
         .warn("database", "the executable \($0) is missing", hint: Definition.fetchAdvice)
       }

@@ -15,14 +15,15 @@ struct KnownSchema {
   private(set) var incomplete: [String] = []
   /// Whether `reindex` has more to do, if only for an index that is dropped.
   private var isUnfinished = false
-
-  static let completion = "`registry-admin schema set` with the current schema completes it"
+  /// The names of the dropped collections that still have records.
+  private var unerased: [String] = []
 
   init(_ node: RegistryNode) throws {
     guard node.base.info.members > 0 else { return }
     do {
       definition = try node.records.definition()
       incomplete = try node.records.incompleteCollections().map(\.name)
+      unerased = try node.records.unerasedCollections().map(\.name)
       isUnfinished = try node.records.needsReindex()
     } catch  where error is LogError || error is CannotApply {
       // The node's waits say what is missing.
@@ -45,10 +46,13 @@ struct KnownSchema {
     ]
   }
 
-  /// A line for each collection with an incomplete index.
-  var gaps: [String] {
-    incomplete.isEmpty && isUnfinished
+  /// What a change of the schema has left undone.
+  var gaps: [(text: String, remedy: String)] {
+    let indexes =
+      incomplete.isEmpty && unerased.isEmpty && isUnfinished
       ? ["a dropped index is not empty yet"] : incomplete.map { "a new index of \($0) does not have all records yet" }
+    return indexes.map { ($0, "`registry-admin schema set` with the current schema completes it") }
+      + unerased.map(SchemaDropCommand.unerased)
   }
 }
 

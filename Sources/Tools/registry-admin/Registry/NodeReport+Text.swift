@@ -38,7 +38,7 @@ extension NodeReport {
     if let copies = status.live?.copies, copies.versionCount > 0 {
       table.add("versions", "\(copies.versionCount), \(copies.keptCount) of them kept here")
     }
-    for gap in schema.gaps { table.add("incomplete", advise("\(gap); \(KnownSchema.completion)")) }
+    for gap in schema.gaps { table.add("incomplete", advise("\(gap.text); \(gap.remedy)")) }
     table.add("view", "\(counted(view.length, "block")), \(view.indexedLength) indexed, \(view.signedLength) signed")
     if let system {
       table.add(

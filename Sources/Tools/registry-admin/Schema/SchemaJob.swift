@@ -11,7 +11,7 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 
-/// Carries out `schema set` or `schema add` at a store, and tells the operator.
+/// Carries out `schema set`, `add` or `drop` at a store, and tells the operator.
 struct SchemaJob {
   struct Options: ParsableArguments {
     @OptionGroup var location: StoreLocation
@@ -22,7 +22,8 @@ struct SchemaJob {
     @Flag(help: "Print stable JSON, one object per line.")
     var json = false
 
-    @Flag(name: .customLong("force"), help: "Go on even if members lack a program that the schema names.")
+    @Flag(
+      name: .customLong("force"), help: "Go on even if members lack a program, or a drop may meet programs or writes.")
     var isForced = false
 
     @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
@@ -57,7 +58,11 @@ struct SchemaJob {
 
   /// - Parameter describe: gets the present definition, and returns the whole new description.
   func perform(_ describe: @escaping (Definition) throws -> Description) throws {
-    do { try change(describe) } catch LogError.blockNotAvailable {
+    try Self.explainingMissingBlocks { try change(describe) }
+  }
+
+  static func explainingMissingBlocks(_ body: () throws -> Void) throws {
+    do { try body() } catch LogError.blockNotAvailable {
       throw ToolError(
         .temporary, "the node does not have all blocks of the database yet",
         hint: "let it fetch them and run this command again, or run it at another writer")
@@ -149,14 +154,19 @@ struct SchemaJob {
   }
 
   /// - Returns: the number of `reindex` operations that it appended.
-  private func finish(_ change: SchemaChange, _ node: RegistryNode) throws -> Int {
-    let host = StoreSchemaHost(node, directory: directory, showsProgress: command.showsProgress)
+  func finish(_ change: SchemaChange, _ node: RegistryNode) throws -> Int {
+    let host = StoreSchemaHost(
+      node, directory: directory, showsProgress: command.showsProgress, isDrop: change.droppedName != nil)
     switch try host.run({ [milliseconds] in try await change.finish(on: $0, timeout: .milliseconds(milliseconds)) }) {
     case .done: return host.reindexCount
     case .lost:
+      if let ticket = change.ticket, try node.records.refusal(of: ticket)?.code == .conditionFailed {
+        throw SchemaDropCommand.changed
+      }
       throw ToolError(
         .refused, "another change of the schema came first, so this one has no effect",
-        hint: "`registry-admin schema show` prints the current schema: add your changes to it, and set it again")
+        hint: "`registry-admin schema show` prints the current schema"
+          + (change.droppedName != nil ? "" : ": add your changes to it, and set it again"))
     case .unsigned(let text):
       throw ToolError(
         .temporary, text,
@@ -164,7 +174,11 @@ struct SchemaJob {
           NodeLock.holder(directory: directory) != nil
             ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
             : "no node runs on this store, so the others do not hear of it: start it",
-          "then run this command again: it tells whether the change holds, and fills new indexes",
+          // The same command could drop a later collection of that name.
+          change.droppedName.map {
+            "the drop stays recorded; then `registry-admin schema drop \($0)` completes it, or fails if it did not hold"
+          }
+            ?? "then run this command again: it tells whether the change holds, and fills new indexes",
         ])
     }
   }

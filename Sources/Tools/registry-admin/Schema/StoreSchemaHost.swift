@@ -14,9 +14,9 @@ final class StoreSchemaHost: SchemaHost, @unchecked Sendable {
   private var progress: Progress
   private var changes: WaitDeadline?
 
-  init(_ node: RegistryNode, directory: String, showsProgress: Bool = false) {
+  init(_ node: RegistryNode, directory: String, showsProgress: Bool = false, isDrop: Bool = false) {
     (self.node, self.directory) = (node, directory)
-    progress = Progress("filling indexes, step", always: showsProgress)
+    progress = Progress("\(isDrop ? "deleting records" : "filling indexes"), step", always: showsProgress)
   }
 
   /// Blocks until `body` has returned.

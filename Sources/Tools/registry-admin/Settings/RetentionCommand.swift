@@ -62,7 +62,7 @@ struct RetentionCommand: AuditedCommand {
       }
       let setting = try node.settings().retention()
       let rules = try changed(setting.items())
-      return (setting, rules, try Self.plan(rules, node), try FeatureGate(node).doubtAboutAll())
+      return (setting, rules, try Self.plan(rules, node), try FeatureGate(node).doubtAboutSettings())
     }
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {

@@ -64,9 +64,9 @@ final class CallRunner {
       isRepeatable: window.areAllRepeatable, isEmpty: window.count == 0 && input.isEmpty && inputEnd != nil)
   }
 
-  /// Makes a request all the input of the next run.
-  func post(_ request: CallRequest) {
-    mailbox.post(.requests([request], weight: 0))
+  /// Makes these requests all the input of the next run.
+  func post(_ requests: [CallRequest]) {
+    mailbox.post(.requests(requests, weight: 0))
     mailbox.post(.inputEnded(.success(())))
   }
 
@@ -74,7 +74,7 @@ final class CallRunner {
   ///
   /// - Parameter isQuestion: whether the call only prepares those of the user.
   func call(_ kind: CallKind, _ request: CallRequest, isQuestion: Bool = false) throws -> Answered {
-    post(request)
+    post([request])
     var answered: Answered = (request, .failure(.closed))
     do {
       try run(kind, isQuestion: isQuestion, take: { answered = $0.last ?? answered })

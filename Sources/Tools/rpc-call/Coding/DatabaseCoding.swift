@@ -80,6 +80,10 @@ struct DatabaseCoding: MethodCoding {
   /// The collection of `list-C`.
   var listed: RecordCollection? { if case .list(let collection) = method { collection } else { nil } }
 
+  var replacedCollection: RecordCollection? {
+    if case .put(let collection) = method, form.condition == nil { collection } else { nil }
+  }
+
   // MARK: Requests
 
   /// The result line of a write can stand for its ticket.

@@ -12,6 +12,8 @@ protocol MethodCoding: Sendable {
   var requestFields: [RequestField]? { get }
   /// Members beside those, which count only in their exact spelling.
   var furtherMembers: [String] { get }
+  /// The collection whose records the requests replace, whatever those are.
+  var replacedCollection: RecordCollection? { get }
 
   /// The part of an item of the input that is the request.
   func request(within item: JSON) -> JSON
@@ -33,6 +35,7 @@ protocol MethodCoding: Sendable {
 
 extension MethodCoding {
   var furtherMembers: [String] { [] }
+  var replacedCollection: RecordCollection? { nil }
 
   func request(within item: JSON) -> JSON { item }
 

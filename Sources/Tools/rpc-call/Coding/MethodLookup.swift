@@ -38,6 +38,9 @@ final class MethodLookup {
   /// Whether only a node can tell that the coding is wrong.
   var presumesRegistry: Bool { isPresumed && isOfRegistry }
 
+  /// False if there is no server, or none has answered when it was asked for its schema.
+  var hasAnswer: Bool { !settings.servers.isEmpty && !hasNoAnswer }
+
   /// The runner for the calls. It may have a connection already.
   func runner() throws -> CallRunner { try connected.take() ?? CallRunner(settings) }
 

@@ -45,10 +45,13 @@ struct AtomicWrite {
     request.isRepeatable = write.changes.allSatisfy(\.isRepeatable)
     request.asksForRecords = write.asksForRecords
     let runner = try lookup.runner()
-    runner.post(request)
+    try input.tellLacking { runner }
+    let start = try LoadStart(lookup, runner)
+    runner.post([request])
     do { try runner.run(lookup.coding.kind, take: { try report.add($0) }) } catch let error as ToolError {
       throw report.completing(error)
     }
+    defer { start?.tellEnd(runner) }
     return report.finish()
   }
 }

@@ -38,6 +38,8 @@ struct BatchCalls {
     if settings.waitsUntilSigned, first.hasCall, kind.isAboutRecords, kind.effect != .reads, !isBlind {
       _ = try runner.askFresh(.status)
     }
+    try input.tellLacking(hasEnded: first.end != nil) { runner }
+    let start = try first.hasCall ? LoadStart(lookup, runner) : nil
     var isSettled = false
     func readOn() throws(ToolError) {
       isSettled = true
@@ -51,7 +53,7 @@ struct BatchCalls {
     var report = BatchReport(coding: lookup.coding, options: options, once: settings.once)
     func note(_ tally: BatchTally) {
       guard kind.effect != .reads else { return }
-      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once)
+      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once, start: start)
       Interruption.shared.load.withLock { $0 = now }
     }
     defer { Interruption.shared.load.withLock { $0 = nil } }
@@ -69,8 +71,11 @@ struct BatchCalls {
     } catch var error as ToolError {
       if !isSettled { input.settle() }
       if !first.hasCall { error.hints += lookup.hints }
-      throw report.completing(error)
+      error = report.completing(error)
+      if let start { error.hints.append(start.text) }
+      throw error
     }
+    defer { start?.tellEnd(runner) }
     return report.finish()
   }
 }

@@ -40,7 +40,11 @@ struct BatchCheck {
         "\(counted(good, "request is", "requests are")) valid, \(counted(bad, "is", "are")) not; nothing was sent")
     }
     try output.flush()
-    if bad == 0 { input.tellAccount() }
+    if bad == 0 {
+      input.tellAccount()
+      // The requests are valid whether or not a node answers.
+      if lookup.hasAnswer { try? input.tellLacking(lookup.runner) }
+    }
     if good + bad == 0 { Messages.warning("\(StandardInput.name) has no request") }
     if good == 0, bad > 0 { lookup.hints.forEach(Messages.hint) }
     return bad == 0 ? .success : .usage

@@ -5,6 +5,7 @@ struct LoadProgress: Sendable {
   var tally = BatchTally()
   var rest = CallRunner.Rest()
   var once: OnceKey?
+  var start: LoadStart?
 
   /// Tells the user, unless nothing was left to do.
   func report(_ cause: String) {
@@ -18,6 +19,7 @@ struct LoadProgress: Sendable {
       problem.hints.append("\(next) may have taken effect, too" + (needsCare ? "; look before you repeat any" : ""))
     }
     if !needsCare, let hint = once?.resumption ?? tally.next(unanswered: rest.line) { problem.hints.append(hint) }
+    if let start { problem.hints.append(start.text) }
     Messages.report(problem)
   }
 }

@@ -45,6 +45,7 @@ struct SingleCall {
       }
       for warning in request.warnings { Messages.warning(warning) }
       let runner = try lookup.runner()
+      try source.tellLacking(runner)
       let call = try runner.call(lookup.coding.kind, request)
       if case .failure = call.result { runner.closeLink() }
       if try !lookup.reconsider(after: call.result) { return call }

@@ -12,6 +12,7 @@ final class RequestInput: @unchecked Sendable {
   private var coding: any MethodCoding
   private var remarks = Remarks()
   private var account = LoadAccount()
+  private var lacking: LackingFields
   /// The requests of a batch mostly have the same members.
   private var lastNames: [MemberName] = []
   private let dialect: TableDialect
@@ -24,7 +25,7 @@ final class RequestInput: @unchecked Sendable {
   init(_ coding: any MethodCoding, dialect: TableDialect = TableDialect()) {
     _ = StandardInput.fileStart
     Messages.awaitTyping()
-    (self.coding, self.dialect) = (coding, dialect)
+    (self.coding, self.dialect, lacking) = (coding, dialect, LackingFields(coding))
     reader = Self.reader(for: coding, dialect)
   }
 
@@ -41,6 +42,7 @@ final class RequestInput: @unchecked Sendable {
   /// Begins again, and forgets the warnings so far.
   func restart(_ coding: any MethodCoding) {
     (self.coding, remarks, account, lastNames) = (coding, Remarks(), LoadAccount(), [])
+    lacking = LackingFields(coding)
     reader.restart(fields: coding.requestFields)
   }
 
@@ -74,7 +76,15 @@ final class RequestInput: @unchecked Sendable {
     let item = try reader.next()
     for warning in reader.takeWarnings() { remarks.warn(warning) }
     if let item { remarks.say(item.remarks, line: item.line) }
+    if let header = reader.header, case .success(let row)? = item?.content { lacking.add(row, header: header) }
     return item
+  }
+
+  /// Before the requests so far are sent, or would be.
+  ///
+  /// - Parameter hasEnded: false if more may follow, unless they were checked before.
+  func tellLacking(hasEnded: Bool = true, _ runner: () throws -> CallRunner) throws {
+    if let text = try lacking.warning(runner, isWhole: hasEnded || checked != nil) { remarks.warn(text) }
   }
 
   /// At the end of an input that is sent, or would be.
@@ -104,6 +114,7 @@ final class RequestInput: @unchecked Sendable {
       request.line = UInt64(item.line)
       remarks.say(request.warnings, line: item.line)
       account.add(request, members.json, coding.requestFields ?? [])
+      if reader.header == nil { lacking.add(members.json, header: nil) }
     } catch {
       request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)"))
     }

@@ -53,6 +53,8 @@ struct SingleRequest {
     }
   }
 
+  func tellLacking(_ runner: CallRunner) throws { try input?.tellLacking { runner } }
+
   /// Gives the warnings of the last reading.
   func settle() {
     input?.settle()

@@ -31,7 +31,33 @@ extension Row {
       let (sorted, plain) = (try peak(["scan", "--sort", "wind", "-n", "10"]), try peak(["scan"]))
       return Pair(ours: { sorted }, limit: { plain })
     },
+    groupedSum("query-sql", title: "hdb-view sql, a grouped sum over 1M rows", unit: .milliseconds, aim: .share(0.5)),
+    groupedSum("query-sql-memory", title: "the memory of that", unit: .megabytes, aim: .figure(200)),
   ]
+
+  private static func groupedSum(_ name: String, title: String, unit: Unit, aim: Aim) -> Row {
+    Row(name: name, title: title, unit: unit, aim: aim, limit: "sqlite3 imports them from CSV, and answers") {
+      workspace in
+      let (store, file) = (try Table.store(workspace, Table.large), try Table.csv(workspace))
+      let (ours, theirs) = (workspace.fresh("sums"), workspace.fresh("sums"))
+      func run(_ words: [String], output: String) throws -> Sample {
+        let start = now()
+        let program = try Program(
+          "/usr/bin/env", words + ["select station, sum(wind) as wind from row group by 1"], output: output)
+        let peak = program.peakMegabytes()
+        guard program.wait() == 0 else { throw BenchError("\(words[0]) failed") }
+        return .quantity(unit == .megabytes ? peak : (now() - start) * 1e3)
+      }
+      let pair = Pair(
+        ours: { try run([workspace.tools + "/hdb-view", "sql", "--store", store, "--csv"], output: ours) },
+        limit: {
+          try run(["sqlite3", "-header", "-separator", ",", ":memory:", ".import --csv '\(file)' row"], output: theirs)
+        })
+      _ = try (pair.ours(), pair.limit())
+      guard try readText(ours) == readText(theirs) else { throw BenchError("sqlite3 has other sums") }
+      return pair
+    }
+  }
 
   private static func filter(_ name: String, _ condition: String, title: String) -> Row {
     Row(name: name, title: title, aim: .share(0.5), limit: "SQLite counts the same rows, in this process") {
@@ -64,7 +90,9 @@ private enum Table {
      "indexes": [{"name": "by-low", "collection": "@t/row", "key": ["low"]}]}
     """
 
-  /// Each is the same in JSON and in SQL.
+  private static let names = ["id", "day", "low", "wind", "station", "sky"]
+
+  /// Each is the same in JSON, in CSV and in SQL.
   private static func cells(_ id: Int) -> [String] {
     func mixed(_ salt: UInt64, _ count: UInt64) -> UInt64 {
       let bits = (UInt64(id) &+ salt << 32) &* 0x9e37_79b9_7f4a_7c15
@@ -81,7 +109,6 @@ private enum Table {
     if let store = stores[count] { return store }
     let (store, schema, lines) = (workspace.fresh("store"), workspace.fresh("schema"), workspace.fresh("rows"))
     try write([description], to: schema)
-    let names = ["id", "day", "low", "wind", "station", "sky"]
     try write(
       stride(from: 0, to: count, by: 1_000).lazy.map { first in
         let changes = (first..<first + 1_000).map { id in
@@ -111,6 +138,12 @@ private enum Table {
       ["--store", store, "--listen", "127.0.0.1:0"] + (http ? ["--http", "127.0.0.1:0"] : []), errors: log)
     try server.wait(until: "@", in: log)
     return (server, String(try readText(log).split(whereSeparator: \.isWhitespace).first { $0.contains("@") } ?? ""))
+  }
+
+  static func csv(_ workspace: Workspace) throws -> String {
+    let path = workspace.fresh("rows.csv")
+    try write((-1..<large).lazy.map { ($0 < 0 ? names : cells($0)).joined(separator: ",") }, to: path)
+    return path
   }
 
   static func database(_ workspace: Workspace) throws -> RawDatabase {

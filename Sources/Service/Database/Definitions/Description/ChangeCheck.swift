@@ -17,10 +17,11 @@ struct ChangeCheck {
     guard description.json["namespace"]?.string == previous.name else {
       throw wrong("the database is called \(previous.name), and keeps its namespace", at: ["namespace"])
     }
-    try compareEntries(old.database?.entries ?? [], next.database?.entries ?? [])
+    try compareEntries(
+      (old.database?.entries ?? []).filter { !Definition.isDropped($0.name) }, next.database?.entries ?? [])
     let types = TypeTable(next.schema.types)
     let items = Dictionary(description.whole[.types].map { (ExactText($0.fullName), $0) }) { first, _ in first }
-    for type in old.schema.types where type.namespace != Definition.keyNamespace {
+    for type in old.schema.types where type.namespace != Definition.keyNamespace && !Definition.isDropped(type.name) {
       guard let new = types[type.fullName], let item = items[type.fullName] else { throw missing("type", type.name) }
       switch (type.kind, new.kind) {
       case (.structure(let before), .structure(let after)): try compare(before.fields, after.fields, item)
@@ -50,7 +51,11 @@ struct ChangeCheck {
 
   private func compareEntries(_ old: [DatabaseEntry], _ new: [DatabaseEntry]) throws(DescriptionError) {
     for entry in old where !new.contains(where: { $0.fullName == entry.fullName }) {
-      guard entry.index != nil else { throw missing("collection", entry.name) }
+      guard entry.index != nil else {
+        let error = missing("collection", entry.name)
+        let hint = "`registry-admin schema drop \(entry.name)` deletes it with its records"
+        throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
+      }
       throw wrong(
         "the index \(entry.name) is missing, and nothing can be removed or renamed; \"deprecated\": true drops it",
         at: [])

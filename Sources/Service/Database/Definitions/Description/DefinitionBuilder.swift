@@ -33,6 +33,11 @@ struct DefinitionBuilder {
     if let previous {
       try ChangeCheck(description: description, previous: previous, next: whole).require()
       whole = try build(stage, after: previous.specification)
+      guard whole.database?.entries.count ?? 0 <= DescriptionCheck.maximumEntryCount else {
+        throw description.wrong(
+          "there are more than \(DescriptionCheck.maximumEntryCount) collections and indexes, counting the dropped ones",
+          at: [])
+      }
       if isExtension { whole.database?.keepBytesOfEntries() }
       do { try Evolution(from: previous.specification, to: whole, isRunning: true).require() } catch {
         throw named(error)

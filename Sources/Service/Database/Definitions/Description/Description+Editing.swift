@@ -35,6 +35,16 @@ extension Description {
     return try Description(.object(result), name: name)
   }
 
+  /// This description in one stage, without the items of these full names.
+  func without(_ names: [List: Set<String>]) -> JSON {
+    var result = json.object ?? JSONObject()
+    result["stages"] = JSON?.none
+    for list in List.allCases where !whole[list].isEmpty {
+      result[list.rawValue] = .array(whole[list].filter { names[list]?.contains($0.fullName) != true }.map(\.json))
+    }
+    return .object(result)
+  }
+
   /// A description, or a stage of one, whose fields have just these spellings: a list of `{type, field, spelling}`.
   ///
   /// A definition keeps the two apart, since nodes of earlier releases read its description when they start, and refuse

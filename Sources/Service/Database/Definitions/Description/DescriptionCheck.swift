@@ -10,7 +10,7 @@ struct DescriptionCheck {
   /// Every database has these operations, so a description need not list them.
   static let membership: Set = ["add-writer", "remove-writer", "replace-indexers"]
   /// The ids of collections and indexes stay below that of the notes.
-  private static let maximumEntryCount = 200
+  static let maximumEntryCount = 200
 
   /// Checks the items as they are written.
   ///

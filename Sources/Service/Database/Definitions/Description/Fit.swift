@@ -14,6 +14,8 @@ extension Definition {
     if isRegistry, wanted.isRegistry { return .earlier }
     guard !isRegistry, !wanted.isRegistry, name == wanted.name else { return .otherDatabase }
     if (try? Definition(other, after: self))?.meansTheSame(as: self) == true { return .same }
+    // The present description does not tell what a dropped collection looked like.
+    guard droppedCollections.isEmpty else { return .earlier }
     guard version > 1, let present = try? Description(description, name: ""),
       (try? Definition(present, after: wanted)) != nil
     else { return .otherSchema }

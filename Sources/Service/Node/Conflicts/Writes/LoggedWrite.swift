@@ -27,7 +27,7 @@ package struct LoggedWrite {
             for message in write.messages { add(message, id: id, isRepeat: isRepeat) }
           }
         case .model(.asSeen(let seen)): add(seen.message, seen: seen, id: id, isRepeat: isRepeat)
-        case .change, .write, .edit, .mergeEdit, .program, .model, .setSchema, .extend:
+        case .change, .write, .edit, .mergeEdit, .program, .model, .setSchema, .extend, .drop:
           all.append(
             LoggedWrite(
               node: entry.node, message: message, operation: operation, seen: seen, id: id,

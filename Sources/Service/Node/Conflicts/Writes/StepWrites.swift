@@ -41,7 +41,8 @@ final class StepWrites {
     var changes = try view.database().changes(
       Bounds(gte: Int64(step.blocks.lowerBound), lt: Int64(step.blocks.upperBound)))
     while let found = try changes.next() {
-      guard let change = definition.collection(found.collection).map({ Change(.delete, $0, found.value) }) else {
+      guard let change = definition.historicCollection(found.collection).map({ Change(.delete, $0, found.value) })
+      else {
         continue
       }
       if try recordNumbers[change.target()] == nil { add(change, of: (number, nil)) }

@@ -25,16 +25,22 @@ struct WriteWindow {
     while (reached?.place ?? start) < end.place {
       let next = try ifStored {
         guard let step = try cache.order.step(after: reached ?? cache.order.state(atMost: start)) else { return end }
-        for record in try step.hasValues ? cache.writes(of: step).records : [] {
-          let previous = newest.updateValue(links.count, forKey: record.target.hashValue)
-          links.append(Link(place: step.before.place, previous: previous ?? -1))
-        }
+        if step.hasValues { add(try cache.writes(of: step)) }
         return step.after
       }
       let state = try next ?? cache.order.firstState(after: reached?.place ?? start) ?? end
       if next == nil { (links, newest, wholeFrom) = ([], [:], state.place) }
       reached = state
     }
+  }
+
+  /// Adds the step that follows the window.
+  mutating func add(_ writes: StepWrites) {
+    for record in writes.records {
+      let previous = newest.updateValue(links.count, forKey: record.target.hashValue)
+      links.append(Link(place: writes.step.before.place, previous: previous ?? -1))
+    }
+    reached = writes.step.after
   }
 
   func last(writing target: [UInt8]) -> Link? { newest[target.hashValue].map { links[$0] } }

@@ -106,11 +106,16 @@ package struct MemberCheck {
     {
       return MemberRefusal(.missingProgram(file), key)
     }
-    // A release without `extend` ignores the extension, even if its view has not diverged yet.
-    guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
-      joiner?.operations?.contains(DatabaseOperation.Common.extend.rawValue) == false
-    else { return nil }
-    return MemberRefusal(.tooOld, key)
+    // A release ignores the operations that it lacks, even if its view has not diverged yet.
+    guard let definition = try? node.records.definition() else { return nil }
+    func lacks(_ operation: DatabaseOperation.Common) -> Bool {
+      joiner?.operations?.contains(operation.rawValue) == false
+    }
+    if definition.isRegistry, definition.isChanged, lacks(.extend) {
+      return MemberRefusal(.tooOld(for: "an extended registry"), key)
+    }
+    guard !definition.droppedCollections.isEmpty, lacks(.drop) else { return nil }
+    return MemberRefusal(.tooOld(for: "a database with a dropped collection"), key)
   }
 
   /// Why a member must not leave yet. A silent one may: nobody can fetch anything from it.

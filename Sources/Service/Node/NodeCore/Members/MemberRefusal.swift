@@ -5,7 +5,8 @@ import RegistryCalls
 /// Why ``MemberCheck`` refuses a change.
 package struct MemberRefusal: Error {
   package enum Reason: Sendable {
-    case otherKey, systemKey, notAWriter, alreadyLeaving, votePending, viewDiffers, tooOld, lastIndexerReplaced
+    case otherKey, systemKey, notAWriter, alreadyLeaving, votePending, viewDiffers, lastIndexerReplaced
+    case tooOld(for: String)
     case keyOfNode(Fixed32, isServer: Bool)
     case keepsVote(inPlaceOf: Fixed32)
     case lockedOut([Fixed32], strangers: [Fixed32])
@@ -50,7 +51,7 @@ package struct MemberRefusal: Error {
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
     case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
     case .viewDiffers: "\(name(key)) gets no vote: it computes another view than the majority"
-    case .tooOld: "\(name(key)) gets no vote: its release cannot follow an extended registry"
+    case .tooOld(let database): "\(name(key)) gets no vote: its release cannot follow \(database)"
     case .missingProgram(let file): "\(name(key)) gets no vote: it lacks programs/\(file)"
     case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
     case .tooMany(let excess): "\(excess)"

@@ -62,7 +62,13 @@ package final class FeatureGate {
   }
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
-  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .configure(SettingOperation(.set, []))) }
+  package func doubtAboutAll() throws -> MembersInDoubt? {
+    try doubt(about: .drop(parent: Fixed32(), text: [], records: []))
+  }
+
+  package func doubtAboutSettings() throws -> MembersInDoubt? {
+    try doubt(about: .configure(SettingOperation(.set, [])))
+  }
 
   /// Whether all members support deletions that use the trash and keep concurrent changes.
   package func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
@@ -103,6 +109,7 @@ package final class FeatureGate {
         common(.setSchema).1
       )
     case .extend: return common(.extend)
+    case .drop: return common(.drop)
     case .reindex: return common(.reindex)
     case .once: return common(.once)
     case .rewrite: return common(.rewrite)

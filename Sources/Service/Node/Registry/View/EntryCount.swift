@@ -62,6 +62,17 @@ public struct EntryCount: Sendable, Hashable {
   }
 }
 
+extension DatabaseSchema {
+  /// The name under which the count of a collection is stored. One that follows a dropped one must not find the count of that.
+  package func countName(of collection: String) -> String {
+    let entries = definition.entries
+    guard entries.contains(where: { $0.fullName.hasPrefix(collection + "~") }),
+      let id = entries.first(where: { $0.fullName == collection })?.id
+    else { return collection }
+    return "\(collection)~\(id)"
+  }
+}
+
 extension EntryCount: CompactEncodable, CompactDecodable {
   public func measure(_ size: inout Size) {
     size.uint(length)

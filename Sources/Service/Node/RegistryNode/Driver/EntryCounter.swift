@@ -49,16 +49,17 @@ struct EntryCounter {
     var large: [(collection: String, rest: RecordIterator, count: Int)] = []
     var next = length + interval
     for name in definition.collections.map(\.fullName) {
-      let known = try EntryCount(of: name, storedWith: log)
+      let countName = definition.database.countName(of: name)
+      let known = try EntryCount(of: countName, storedWith: log)
       if let known, length < known.length + interval {
         next = min(next, known.length + interval)
       } else if let known, length <= known.length + 4 * UInt64(sliceCount) {
         let database = HyperDB(node.records.bee.at(length), definition.database)
         let count = try EntryCount.count(name, in: database, from: known)
-        try EntryCount(count: count, at: length, of: log).store(of: name, with: log)
+        try EntryCount(count: count, at: length, of: log).store(of: countName, with: log)
       } else {
         // Read the signed log, since a reorder truncates the view under a reader.
-        large.append((name, try HyperDB(Hyperbee(log).at(length), definition.database).find(name), 0))
+        large.append((countName, try HyperDB(Hyperbee(log).at(length), definition.database).find(name), 0))
       }
     }
     state = large.isEmpty ? .resting(untilLength: next) : .counting(large, length: length)

@@ -1,4 +1,5 @@
 import CompactEncoding
+package import Definitions
 package import HyperDB
 import Hyperbee
 import Hypercore
@@ -8,7 +9,8 @@ import Registry
 /// Reads the changes of a view in portions, for one follower: by HTTP, by calls, or in `hdb-view watch`.
 ///
 /// A follower whose position the view does not have is sent back to one that it has, at worst to the beginning. If the
-/// history was compacted, it then gets the records that were current at the compaction.
+/// history was compacted, it then gets the records that were current at the compaction. A follower also starts over
+/// when a collection that it follows is dropped.
 package struct ChangeCursor {
   package struct Event {
     /// The change; nil for a `truncate` event, which says that the changes after ``position`` are no longer valid.
@@ -28,6 +30,8 @@ package struct ChangeCursor {
     package var hasMore = false
     /// Whether the position lies beyond the view, which may lag. Ask again later, even if the view has not changed.
     package var isAhead = false
+    /// That by which the events were read, if the view has one.
+    package var definition: Definition?
   }
 
   /// Where to resume; nil for the current end of the view.
@@ -56,18 +60,22 @@ package struct ChangeCursor {
   ///     source.
   package mutating func read(_ source: ChangeSource, limit: Int = .max, isCurrent: () throws -> Bool) throws -> Portion
   {
-    let length = isOnlySigned ? source.signedLength : source.log.length
+    let length = isOnlySigned ? source.signedLength : source.end ?? source.log.length
     guard var start = position else {
       position = try source.position(at: length)
       return Portion(progress: position)
     }
     if start.signed == nil { start = ChangePosition(length: min(start.length, source.log.length)) }
-    let match = try source.match(start)
+    var match = try source.match(start)
     if match == .ahead, try !isCurrent() { return Portion(isAhead: true) }
     if match == .ahead || match == .lost { start = try fallback(from: start, in: source) }
     guard match != .unsigned, start.length <= length else { return Portion() }
+    let dropEnd = try source.endOfDrops(for: filter)
+    if start.length > 1, start.signed?.length ?? start.length < dropEnd {
+      (start, match, earlier) = (ChangePosition(length: 0), .lost, [])
+    }
 
-    let snapshot = source.snapshot(for: start)
+    let snapshot = source.snapshot(for: start, after: dropEnd)
     let snapshotState = try snapshot == .none ? nil : source.state(at: snapshot.state)
     func place(at length: UInt64) throws -> ChangePosition {
       guard length < snapshot.state else { return try source.position(at: length) }
@@ -75,7 +83,7 @@ package struct ChangeCursor {
       (position.key, position.signed, position.snapshotEnd) = (source.key, snapshotState, snapshot.start)
       return position
     }
-    var portion = Portion()
+    var portion = Portion(definition: source.definition)
     let first = try place(at: start.length)
     if match != .found { portion.events.append(Event(position: first)) }
     let blocks = start.length..<min(start.length + Self.blockCount, length)
@@ -109,7 +117,8 @@ package struct ChangeCursor {
     _ take: (ChangeIterator.Change) throws -> Void
   ) throws -> UInt64 {
     guard !blocks.isEmpty else { return blocks.upperBound }
-    let database = try source.database()
+    let (database, definition) = (try source.database(), source.definition)
+    let (filter, dropped) = (try filter.following(definition), definition?.droppedCollections.map(\.fullName) ?? [])
     var changes = try database.changes(Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)))
     // While the follower starts over, a version counts as new even if an earlier state has it.
     let unseen = Cut(start: source.cut.start, state: max(source.cut.state, snapshot.state))
@@ -120,7 +129,7 @@ package struct ChangeCursor {
     do {
       while count < limit, size < Self.byteCount {
         guard let change = try changes.next() else { return blocks.upperBound }
-        if filter.wants(change) {
+        if filter.wants(change), !dropped.contains(change.collection) {
           try take(change)
           (count, size) = (count + 1, size + 128 + change.value.roughSize)
         } else {

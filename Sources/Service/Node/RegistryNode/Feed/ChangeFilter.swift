@@ -22,6 +22,17 @@ package struct ChangeFilter: Sendable {
     }
   }
 
+  /// Whether a collection that was dropped had the name that the follower wants.
+  func wanted(_ dropped: RecordCollection) -> Bool { collection.map { dropped.name.hasPrefix($0.name + "~") } ?? true }
+
+  /// The filter for the collection that has the name now, which may have another key.
+  func following(_ definition: Definition?) throws(FormError) -> ChangeFilter {
+    guard let collection, let now = definition?.collection(collection.fullName), now.id != collection.id else {
+      return self
+    }
+    return try ChangeFilter(now, prefix: prefix, withVersions: withVersions)
+  }
+
   func wants(_ change: ChangeIterator.Change) -> Bool {
     guard let collection else { return true }
     let isRecord = change.collection.isExactly(collection.fullName)

@@ -7,7 +7,7 @@ extension ChangeIterator.Change {
   /// The change as `hdb-view history --json` and `hdb-view watch --json` print it.
   package func json(in definition: Definition) throws -> JSON {
     func record() throws -> JSON {
-      let form = try definition.collection(named: .string(collection))
+      let form = try definition.historicCollection(collection) ?? definition.collection(named: .string(collection))
       return try kind == .insert ? form.json(value) : form.keyJSON(value)
     }
     return [

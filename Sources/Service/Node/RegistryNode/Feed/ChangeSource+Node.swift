@@ -1,7 +1,9 @@
 import Autobase
 import ByteCoding
+package import Database
 import HyperDB
 import Hyperbee
+import Hypercore
 import IndexEncoder
 import Registry
 
@@ -15,6 +17,17 @@ extension ChangeSource {
     add(node)
   }
 
+  /// The view of a node for followers, which wait before a drop until that is signed.
+  init(following node: RegistryNode) throws {
+    try self.init(node)
+    let records = node.records
+    definition = try records.definition()
+    guard let end = try DatabaseView.lengthBeforeDrop(of: records.definition(), in: records.bee, signed: signedLength)
+    else { return }
+    let earlier = try records.storedDefinition(at: end)
+    (self.end, definition, database) = (end, earlier, { HyperDB(records.bee.at(end), earlier.database) })
+  }
+
   /// Adds what a node's store knows beside the view.
   package mutating func add(_ node: RegistryNode) {
     key = String("\(node.base.key)".prefix(ChangePosition.keyDigits))
@@ -24,6 +37,15 @@ extension ChangeSource {
 }
 
 extension RegistryNode {
+  /// The records at a position; nil unless the view has it as a signed state.
+  package func signedRecords(at position: ChangePosition) throws -> DatabaseView? {
+    let (position, source) = (position.asSigned, try ChangeSource(self))
+    guard position.length <= source.signedLength, try source.match(position) == .found,
+      !source.cut.lacks(stateAt: position.length)
+    else { return nil }
+    return try records.at(position.length)
+  }
+
   /// Whether a record has got another value, or was deleted, after the signed state.
   package func hasUnsignedChanges() throws -> Bool {
     let source = try ChangeSource(self)

@@ -1,4 +1,6 @@
 package import ByteCoding
+import Database
+package import Definitions
 package import HyperDB
 package import Hyperbee
 package import Hypercore
@@ -18,7 +20,11 @@ package struct ChangeSource {
   let log: any ReadableLog
   let signedLength: UInt64
   let past: HistoryIterator.Past?
-  let database: () throws -> HyperDB
+  var database: () throws -> HyperDB
+  /// The definition of ``database``, if the view has one.
+  package var definition: Definition?
+  /// Where followers must stop for now, if before the end of the log.
+  package var end: UInt64?
   private let treeHash: (UInt64) throws -> Fixed32
   /// The first digits of the database's key, if that is known.
   var key: String?
@@ -36,6 +42,12 @@ package struct ChangeSource {
   }
 
   package var cut: Cut { past?.cut ?? .none }
+
+  /// The length from which on the view is without the dropped collections that a follower has wanted; 0 if there are none.
+  func endOfDrops(for filter: ChangeFilter) throws -> UInt64 {
+    try (definition?.droppedCollections ?? []).filter(filter.wanted)
+      .compactMap { try DatabaseView.lastLength(of: $0, in: database().bee).map { $0 + 1 } }.max() ?? 0
+  }
 
   func state(at length: UInt64) throws -> ChangePosition.State {
     do {
@@ -75,11 +87,16 @@ package struct ChangeSource {
 
   /// The changes that a follower at a valid position skips: those before the cut's `start` that are no longer current
   /// at its `state`.
-  func snapshot(for position: ChangePosition) -> Cut {
+  ///
+  /// - Parameter dropEnd: see ``endOfDrops(for:)``. A new follower's positions name this state, which tells that it is rid of
+  ///   the dropped records.
+  func snapshot(for position: ChangePosition, after dropEnd: UInt64) -> Cut {
     // Positions from release 0.3.0 do not say that a follower is still starting over, once it has reached the start of
     // the cut.
     let mayStartOver = position.key != nil && position.signed?.hash == nil && position.length < cut.state
-    if position.length <= 1 || mayStartOver && position.snapshotEnd == 0 { return cut }
+    if position.length <= 1 || mayStartOver && position.snapshotEnd == 0 {
+      return Cut(start: max(cut.start, dropEnd), state: max(cut.state, dropEnd))
+    }
     guard position.snapshotEnd > 0, let signed = position.signed else { return .none }
     let isSkipping = position.length < position.snapshotEnd
     return Cut(start: position.snapshotEnd, state: max(signed.length, isSkipping ? cut.state : 0))

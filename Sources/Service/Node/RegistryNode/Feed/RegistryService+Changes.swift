@@ -6,7 +6,7 @@ import Registry
 extension RegistryService {
   /// The next portion for a follower. For a position beyond the view, the call first waits for a majority to confirm the view.
   package func read(_ cursor: inout ChangeCursor, for state: CallState?) throws -> ChangeCursor.Portion {
-    try cursor.read(ChangeSource(node)) {
+    try cursor.read(ChangeSource(following: node)) {
       // A node without a majority reports no changes, instead of failing.
       state?.continuesWithoutQuorum = true
       return try isConfirmed(state)
@@ -23,13 +23,13 @@ extension RegistryService {
       after: since == "now" ? nil : try ChangePosition(since.string ?? since.text()),
       try ChangeFilter(collection, prefix: request["prefix"]?.string), isOnlySigned: true)
     let before = cursor.position
-    let events = try read(&cursor, for: call.state).events
+    let portion = try read(&cursor, for: call.state)
     if cursor.position == before, let state = call.state, state.knownLength == nil {
       state.knownLength = try ChangeSource(node).signedLength
       throw Wait.changes
     }
-    let changes = try events.map { event in
-      var object = try event.json(in: node.records.definition())
+    let changes = try portion.events.map { event in
+      var object = try event.json(in: portion.definition ?? node.records.definition())
       object["position"] = .string("\(event.position)")
       return JSON.object(object)
     }
@@ -54,6 +54,10 @@ extension RegistryService {
     }
     guard let records = try node.records.at(position.length) else {
       throw FormError("this position is inside a transaction; take that of now").inside("at")
+    }
+    guard try !node.records.hadPredecessor(of: collection, at: position.length) else {
+      throw RegistryFailure.refused(
+        "The collection of \(position) was dropped since; begin again with the position of now", .stateGone)
     }
     return (records, try node.records.definition(at: position.length).collection(collection.fullName) ?? collection)
   }

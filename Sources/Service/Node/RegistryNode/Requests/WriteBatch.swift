@@ -332,7 +332,7 @@ extension DatabaseOperation {
     case .change(let change): change.kind == .delete
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
-    case .program, .setSchema, .extend, .reindex, .once, .rewrite, .eraseReplies: false
+    case .program, .setSchema, .extend, .drop, .reindex, .once, .rewrite, .eraseReplies: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers, .configure: true
     }
   }

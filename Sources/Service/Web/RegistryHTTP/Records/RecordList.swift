@@ -100,6 +100,9 @@ struct RecordList: Sendable {
   }
 
   private func start(in view: DatabaseView, _ state: ViewState, at node: RegistryNode) throws -> QueryExecutor {
+    guard try !node.records.hadPredecessor(of: form.collection, at: state.length) else {
+      throw Refusal(.gone, "STATE_GONE", "the collection was dropped after state \(state); start again without at")
+    }
     let collection = try node.records.definition(at: state.length).collection(form.collection.fullName)
     let onlyCounts = if case .count = selection.kind { true } else { false }
     var executor: QueryExecutor

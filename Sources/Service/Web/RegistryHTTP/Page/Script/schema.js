@@ -55,7 +55,9 @@ function adopt(schema) {
     const type = types.get(name) || { name }
     return type.alias ? resolve(type.alias) : type
   }
-  collections = schema.database.schema.filter((entry) => !entry.collection).map((entry) => {
+  // A dropped collection has a ~ in its name.
+  const present = schema.database.schema.filter((entry) => !entry.collection && !entry.name.includes('~'))
+  collections = present.map((entry) => {
     const hasModels = isRegistry && entry.id === 0
     const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry) && !index.deprecated)
     const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)]

@@ -1,0 +1,24 @@
+import Definitions
+import JSON
+
+extension RequestField {
+  /// What to say after its name if a cell that was read as a number may be a code, which a number does not tell from others.
+  func doubt(about cell: String, readAs value: JSON) -> String? {
+    guard case .number(let isWhole) = self.cell else { return nil }
+    let digits = cell.utf8.drop { !$0.isDigit && $0 != UInt8(ascii: ".") && $0 != UInt8(ascii: ",") }
+    let hasZeros = digits.first == UInt8(ascii: "0") && digits.dropFirst().first?.isDigit == true
+    var advice: String { "a table that is added with \(SurveyOptions.typed("spelling", name + "=text")) keeps them" }
+    func sameKey(_ text: String, _ number: Int) -> String {
+      "is a number, so keys like \(text) and \(number) name one record; \(advice) apart"
+    }
+    if hasZeros { return isInKey ? sameKey("007", 7) : "has zeros in front, which a number does not keep; \(advice)" }
+    guard isInKey, isWhole, !cell.utf8.allSatisfy(\.isDigit), value.integer != nil,
+      let parts = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? []),
+      let reading = parts.reading(spelling?.number ?? (cell.contains(",") ? .comma : .point))
+    else { return nil }
+    if reading.hasExponent { return sameKey("1e3", 1000) }
+    if !reading.fraction.isEmpty { return sameKey("7.0", 7) }
+    // Beside -7, a plus is only a sign.
+    return parts.sign == .plus && isUnsignedKey ? sameKey("+7", 7) : nil
+  }
+}

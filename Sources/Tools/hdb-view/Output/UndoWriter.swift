@@ -1,0 +1,44 @@
+import CompactEncoding
+import Conflicts
+import HyperDB
+import Hyperbee
+import Registry
+import ToolKit
+
+/// Writes the requests that undo differences, one per line.
+struct UndoWriter {
+  private let definition: Definition
+  private let opened: OpenView
+  /// In the state that is to come back, and now.
+  private let versions: [VersionTable]
+  private var requests = UndoRequests { try Output.standard().line(Change.request($0)) }
+  private var models: (first: String, count: Int)?
+
+  init(_ opened: OpenView, _ state: ViewState, _ specification: Specification, before: UInt64) throws {
+    guard specification.isOfNode else {
+      throw ToolError(.usage, "--undo is for the view of a node, with its own schema", hint: "leave out --spec")
+    }
+    (self.opened, definition) = (opened, specification.definition ?? .registry)
+    versions = [before, state.length].map { VersionTable(state.database(specification, at: $0).bee) }
+  }
+
+  mutating func write(_ difference: DifferenceIterator.Difference) throws {
+    guard let collection = definition.collection(difference.collection) else { return }
+    let (before, after) = (difference.left, difference.right)
+    // A put brings no versions back, and a delete would also take those that were published since.
+    if collection.isEntries, before?["driveKey"] != after?["driveKey"], let name = (before ?? after)?["name"].string,
+      try opened.read({ try versions.contains { try $0.has(name) } })
+    {
+      return models = (models?.first ?? name, (models?.count ?? 0) + 1)
+    }
+    try requests.add(before: before, after: after, in: collection)
+  }
+
+  func finish() throws {
+    try requests.finish()
+    try Output.standard().flush()
+    guard let models else { return }
+    Messages.warning("left out \(counted(models.count, "model")) with versions, such as \(models.first)")
+    Messages.hint("`hc-drive undelete NAME` brings a model back, and `hc-drive tag` moves its branches")
+  }
+}

@@ -1,0 +1,84 @@
+import CSQLite
+import ToolKit
+
+/// A user's statement that only reads, over a copy of the records in a temporary database.
+///
+/// The statement is compiled before any record is read, so a mistake costs no time.
+struct SQLQuery {
+  /// Has rows after ``fill(from:_:)``.
+  let statement: SQLStatement
+  /// The tables that the statement names.
+  let tables: [SQLTable]
+  private let connection: SQLConnection
+  private let authorizer: SQLAuthorizer
+  /// Whether it may join by USING or NATURAL. An authorizer hears nothing of the tables and columns that those compare.
+  private let joinsByName: Bool
+
+  static let refusal = ToolError(
+    .refused, "sql runs only statements that read, such as SELECT", hint: "`rpc-call` changes records")
+
+  init(_ text: String, over all: [SQLTable]) throws {
+    connection = try SQLConnection(path: "", name: "the temporary file of SQLite, in TMPDIR or /var/tmp")
+    authorizer = SQLAuthorizer(connection)
+    let words = SQLNames.folded(text).split { !(97...122 ~= $0) }
+    joinsByName = words.contains { $0.elementsEqual("using".utf8) || $0.elementsEqual("natural".utf8) }
+    let named = try Self.createTables(of: text, among: all, in: connection)
+    // The others are there for `sqlite_schema`. One that SQLite cannot hold need not stop this statement.
+    for table in all where !named.contains(where: { $0.entry.name == table.entry.name }) {
+      try? table.create(in: connection)
+    }
+    (tables, statement) = (named, try SQLStatement(text, connection))
+    guard statement.handle != nil else { throw ToolError(.usage, "the statement is empty") }
+    // ATTACH and BEGIN count as reading, but have no columns.
+    guard sqlite3_stmt_readonly(statement.handle) != 0, !statement.columns.isEmpty else { throw Self.refusal }
+    guard let next = try? SQLStatement(statement.rest, connection), next.handle == nil else {
+      throw ToolError(.usage, "only one statement can be given")
+    }
+    if sqlite3_bind_parameter_count(statement.handle) > 0 {
+      throw ToolError(.usage, "the statement has a parameter, which nothing gives a value")
+    }
+  }
+
+  /// Copies what the statement reads.
+  func fill(from scan: TwoEndedScan, _ options: OutputOptions) throws {
+    for table in tables {
+      try table.fill(in: connection, from: scan, options) {
+        joinsByName || authorizer.columns.contains([table.name, $0.name])
+      }
+    }
+  }
+
+  /// Creates each table that SQLite misses, and returns them.
+  private static func createTables(
+    of text: String, among all: [SQLTable], in connection: SQLConnection
+  ) throws -> [SQLTable] {
+    // SQLite never misses a table with the name of one of its own, such as `dbstat`.
+    var named = all.filter { (try? SQLStatement("SELECT 1 FROM \(SQLNames.quoted($0.name))", connection)) != nil }
+    var others = all.filter { table in !named.contains { $0.name == table.name } }
+    for table in named { try table.create(in: connection) }
+    while true {
+      do {
+        _ = try SQLStatement(text, connection)
+        return named
+      } catch var error as ToolError where error.status == .usage {
+        let message = SQLNames.folded(error.message)
+        let missing = others.firstIndex { table in
+          ["", "main."].contains { message == SQLNames.folded("no such table: \($0)\(table.name)") }
+        }
+        guard let missing else {
+          error.hints = hints(for: error.message, all: all, named: named)
+          throw error
+        }
+        try others[missing].create(in: connection)
+        named.append(others.remove(at: missing))
+      }
+    }
+  }
+
+  private static func hints(for message: String, all: [SQLTable], named: [SQLTable]) -> [String] {
+    if message.hasPrefix("no such table") { return ["there are \(SQLNames.list(all.map(\.name)))"] }
+    let quotes = #"a name like "order" or "unit price" needs double quotes, and a 'text' single ones"#
+    guard message.hasPrefix("no such column") else { return message.hasSuffix("syntax error") ? [quotes] : [] }
+    return named.map { "\($0.name) has \(SQLNames.list($0.columns.map(\.name)))" } + [quotes]
+  }
+}

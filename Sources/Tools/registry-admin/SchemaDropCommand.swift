@@ -1,0 +1,143 @@
+import ArgumentParser
+import Autobase
+import ByteCoding
+import Corestore
+import HyperDB
+import Hypercore
+import HypercoreCrypto
+import JSON
+import NodeAdmin
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct SchemaDropCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "drop", abstract: "Delete a collection with its records and indexes, and free its name.")
+
+  @OptionGroup var options: SchemaJob.Options
+  @OptionGroup var confirmation: Confirmation
+
+  @Option(
+    help: ArgumentHelp(
+      "Refuse if its records differ from those at this signed position (default: now).", valueName: "position"))
+  var ifUnchangedSince: String?
+
+  @Argument(help: "The name of the collection.")
+  var collection: String
+
+  var location: StoreLocation { options.location }
+  var isDryRun: Bool { options.isDryRun }
+
+  static let changed = ToolError(
+    .refused, "the collection has changed meanwhile, so it was not dropped",
+    hint: "stop its writers, and begin again, with a new export if you need one")
+
+  static func unerased(_ name: String) -> (text: String, remedy: String) {
+    ("the dropped collection \(name) still has records", "`registry-admin schema drop \(name)` deletes them")
+  }
+
+  private struct Plan {
+    var change: SchemaChange
+    /// It is dropped already, if the change has no operation.
+    let collection: RecordCollection
+    let recordCount: Int
+
+    var name: String { String(collection.name.prefix { $0 != "~" }) }
+
+    var text: String {
+      let indexes = collection.indexes.map(\.name)
+      return "\(name) with \(counted(recordCount, "record"))"
+        + (indexes.isEmpty ? "" : " and the index\(indexes.count > 1 ? "es" : "") \(indexes.joined(separator: ", "))")
+    }
+  }
+
+  func perform() throws {
+    try SchemaJob.explainingMissingBlocks {
+      let (job, store) = (try SchemaJob(options), try location.openNode(isReadOnly: isDryRun))
+      try location.catchUp(LiveStatus.ask(directory: job.directory).status)
+      let node = try RegistryNode.existing(in: store)
+      // Reading a large collection takes long, so the node can write meanwhile. The members check again.
+      var plan = try store.read {
+        try node.base.refresh()
+        return try self.plan(at: node)
+      }
+      guard !isDryRun else { return try report(plan, steps: 0, lastLength: nil) }
+      if let operation = plan.change.operation {
+        try confirmation.ask("delete \(plan.text) on all nodes")
+        try store.write {
+          try node.base.refresh()
+          try WriteBatch.commit([operation], at: node)
+          plan.change.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length) }
+        }
+      }
+      let steps = try job.finish(plan.change, node)
+      try report(plan, steps: steps, lastLength: DatabaseView.lastLength(of: plan.collection, in: node.records.bee))
+    }
+  }
+
+  private func plan(at node: RegistryNode) throws -> Plan {
+    let present = try node.newestDefinition()
+    guard let found = present.collection(collection) else {
+      let dropped = present.droppedCollections.last {
+        [$0.name, $0.fullName].contains { $0 == collection || $0.hasPrefix(collection + "~") }
+      }
+      guard let dropped else {
+        throw ToolError(
+          .negative, "there is no collection \(collection)",
+          hint: "there are: \(present.collections.map(\.name).joined(separator: ", "))")
+      }
+      return Plan(
+        change: try SchemaChange(dropping: dropped, ifRecords: nil, after: present), collection: dropped, recordCount: 0
+      )
+    }
+    guard !found.isEntries else { throw ToolError(.refused, "a registry keeps its collection \(found.name)") }
+    guard options.isForced || present.programs.isEmpty else {
+      throw ToolError(
+        .refused,
+        "the schema has programs, which may use \(found.name): \(present.programs.map(\.operation).joined(separator: ", "))",
+        hint: "--force drops it anyway; calls that use it are then refused, or act on a later collection of that name")
+    }
+    guard try node.isWriter() else { throw Recovery.unwritable(node) }
+    // Without a condition, a drop from a site that is cut off would delete what the others have written meanwhile.
+    let hash = try options.isForced && ifUnchangedSince == nil ? nil : node.records.hash(of: found)
+    if let ifUnchangedSince, try hash != state(at: ifUnchangedSince, node).hash(of: found) { throw Self.changed }
+    let change = try SchemaChange(dropping: found, ifRecords: hash, after: present)
+    _ = try change.operation.map(FeatureGate(node).admit)
+    let count = try node.recordCounts().first { $0.collection.id == found.id }?.count
+    return Plan(
+      change: change, collection: found, recordCount: try count ?? node.records.database().count(found.fullName))
+  }
+
+  private func state(at text: String, _ node: RegistryNode) throws -> DatabaseView {
+    let position: ChangePosition
+    do { position = try ChangePosition(text) } catch { throw ToolError(.usage, "--if-unchanged-since: \(error)") }
+    guard let state = try node.signedRecords(at: position) else {
+      throw ToolError(
+        .refused,
+        "this node has no signed state at \(text): it is not signed yet, was compacted, or is of another history",
+        hint: "`hdb-view info` shows the signed length")
+    }
+    return state
+  }
+
+  private func report(_ plan: Plan, steps: Int, lastLength: UInt64?) throws {
+    let (output, definition) = (Output.standard(), plan.change.definition)
+    let name = plan.name
+    if options.json {
+      try output.line([
+        "name": .string(definition.name), "version": .integer(Int64(definition.version)), "dropped": .string(name),
+        "records": .integer(Int64(plan.recordCount)), "lastLength": lastLength.map { .integer(Int64($0)) } ?? .null,
+        "appended": .bool(plan.change.ticket != nil), "steps": .integer(Int64(steps)), "dryRun": .bool(isDryRun),
+      ])
+    } else if plan.change.operation == nil {
+      try output.line("\(name) was dropped before\(steps > 0 ? ", and its records are deleted now" : "").")
+    } else {
+      try output.line(isDryRun ? "would drop \(plan.text)" : "Dropped \(plan.text).")
+    }
+    try output.flush()
+    guard let lastLength, plan.change.operation != nil, !options.json else { return }
+    Messages.note("until a compaction, `hdb-view find \(name) --at \(lastLength) --csv` prints its records")
+  }
+}
