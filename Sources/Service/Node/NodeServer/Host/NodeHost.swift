@@ -365,7 +365,12 @@ package final class NodeHost: @unchecked Sendable {
   package func ask(_ call: RegistryService.Call, _ reply: @escaping (RequestScheduler.Answer) -> Void) {
     guard let loop else { return reply(.failure(.stopping)) }
     loop.assertOnThread()
-    if nextBatch.isEmpty { loop.execute { [self] in calls.answer(exchange(&nextBatch, with: [])) } }
+    if nextBatch.isEmpty {
+      loop.execute { [self] in
+        followBeforeCalls()
+        calls.answer(exchange(&nextBatch, with: []))
+      }
+    }
     nextBatch.append(
       calls.request(call, reply: reply) { [self] in
         let retry = { [self] in call.isAbandoned() ? reply(.failure(.abandoned)) : ask(call, reply) }
@@ -376,6 +381,12 @@ package final class NodeHost: @unchecked Sendable {
         }
         wokenWrites.append(retry)
       })
+  }
+
+  /// Reads the commits of other processes before a batch of new calls. The store's watcher tells of them with a delay, and
+  /// a caller may have run a command just before. A stage reads them in each call.
+  func followBeforeCalls() {
+    if stage == nil, driver.mayLackCommit { tick { driver.follow(at: TransportLoop.now) } }
   }
 
   /// Schedules a tick that reads the commits of other processes, unless one is pending. Can be called from any thread.

@@ -65,6 +65,7 @@ final class CallRouter: RPCService, @unchecked Sendable {
   private func askNode(_ calls: [RPCCall]) -> [RPCOutcome] {
     if let relay { return relay.respond(to: calls) }
     guard let node = host?.calls else { return [] }
+    host?.followBeforeCalls()
     let asked = calls.map { RegistryService.Call($0) }
     return node.answer(asked) { index in
       var call = calls[index]

@@ -242,12 +242,19 @@ public final class NodeDriver {
   /// Notes that the held writes are running, so that the next ones get the full delay.
   func releaseWrites() { holdTime = nil }
 
+  /// Whether another process may have committed since ``follow(at:)``. False while the store fails: the retries take it in.
+  package var mayLackCommit: Bool { !hasFollowedAll && !hasStoreFailed }
+
+  private var hasFollowedAll: Bool {
+    node.store.context.isCurrent && node.store.context.generation == followedGeneration
+  }
+
   /// Takes in what another process may have committed to the store. Does nothing when the commit was the node's own,
   /// as most are.
   public func follow(at now: UInt64) {
     if let displacement { return note(displacement) }
     let context = node.store.context
-    let isKnown = context.isCurrent && context.generation == followedGeneration && !hasStoreFailed
+    let isKnown = hasFollowedAll && !hasStoreFailed
     // A stage goes on even without a new commit, since it is also woken when another stage's note changes.
     if isKnown, notes == nil { return }
     // Note the generation before advancing, so that a commit made meanwhile is left for the next call.
