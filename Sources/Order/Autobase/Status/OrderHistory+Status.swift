@@ -40,6 +40,15 @@ extension OrderHistory {
   }
 }
 
+extension AutobaseStatus.View {
+  /// A view of which only a copy of the signed part is known.
+  package init(name: String, signed: Checkout, storedLength: UInt64) {
+    self.init(
+      name: name, key: signed.key, length: storedLength, indexedLength: signed.length, signedLength: signed.length,
+      hasConflict: false)
+  }
+}
+
 extension AutobaseStatus.Vote {
   fileprivate init(_ poll: Poll) {
     node = poll.node

@@ -32,6 +32,13 @@ package struct CopiedSystem {
   /// The sets of indexers that the base has had; nil if the log does not tell.
   package func epochs() throws -> [IndexerEpoch]? { try IndexerEpoch.list(system: log, bootstrap: baseKey) }
 
+  /// The newest state, with the records of all current and former writers; nil if the log ends within one.
+  package func state() throws -> (info: SystemInfo, members: [Fixed32: Member])? {
+    let bee = Hyperbee(log)
+    guard let info = try SystemView.info(at: log.length, bee) else { return nil }
+    return (info, Dictionary(try SystemView.members(in: bee).map { ($0.key, $0.member) }) { $1 })
+  }
+
   /// All current and former writers.
   package func members() throws -> [Fixed32] { try SystemView.members(in: Hyperbee(log)).map(\.key) }
 }

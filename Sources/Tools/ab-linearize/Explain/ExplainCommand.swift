@@ -52,10 +52,9 @@ struct ExplainCommand: ParsableCommand {
         try ExplanationText(names: names, options: options, isKnown: isKnown)
           .write(explanation, try labels.operation(node), outcomes[node], to: output)
       }
-    case .causal(let logs, let base, let clock):
+    case .causal(let logs, let base, let clock, let labels):
       let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
       let nodes = try node.map { try logs.names.entry($0, among: base.inputs.map(\.key)) }
-      let labels = EntryLabels(logs) { _ in nil }
       try logs.naming {
         let history = try logs.read { try CausalHistory(base, from: clock, keptBytes: 0, isEnough: areFound(nodes)) }
         try write(nodes) { node, output in

@@ -38,7 +38,7 @@ struct GraphCommand: ParsableCommand {
   var fold = false
 
   @Flag(name: .customLong("values"), help: "Show the beginning of each value.")
-  var values = false
+  private var showsValues = false
 
   @Option(
     name: .customLong("width"),
@@ -47,6 +47,8 @@ struct GraphCommand: ParsableCommand {
 
   @Flag(name: .customLong("ascii"), help: "Draw text with ASCII characters only.")
   var ascii = false
+
+  private var values: Bool { showsValues || input.spec.isGiven }
 
   func validate() throws {
     if around != nil, since != nil { throw ValidationError("only one of --around and --since can be given") }
@@ -74,7 +76,7 @@ struct GraphCommand: ParsableCommand {
       if let node = window.around, history.position(node) == nil { throw history.noPlace(node, names) }
       try draw(OrderGraph(history, window.selection(history, names)), names, labels, format, isKnown: isKnown)
       try LeftOver.report(history.gaps)
-    case .causal(let logs, let base, let clock):
+    case .causal(let logs, let base, let clock, let labels):
       let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
       let window = try window(logs.names, base.inputs.map(\.key), format)
       // Build the graph in the transaction but draw it outside, since writing may wait for the reader of the output.
@@ -84,7 +86,7 @@ struct GraphCommand: ParsableCommand {
           return OrderGraph(history, try window.selection(history, names))
         }
       }
-      try draw(graph, names, EntryLabels(logs) { _ in nil }, format)
+      try draw(graph, names, labels, format)
     }
   }
 

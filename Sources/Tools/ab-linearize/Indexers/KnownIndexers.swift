@@ -52,15 +52,15 @@ enum KnownIndexers {
 
   var isUnknown: Bool { if case .unknown = self { true } else { false } }
 
-  func warn() {
+  func warn(_ logs: OpenLogs) {
     guard case .unknown(let missing) = self else { return }
     Messages.warning(
       "these logs do not name the indexers of their base: no place is shown as final, and its members may have another order"
     )
     if !missing.isEmpty {
       let keys = missing.map { KeyIdentifier.encode($0) }.joined(separator: " ")
-      Messages.hint(
-        "the system core lists them, if it is among the logs: `hc-log replicate \(keys) --connect KEY@ADDRESS`")
+      let command = logs.wholeCopyCommand ?? "`hc-log replicate \(keys) --connect KEY@ADDRESS`"
+      Messages.hint("the system core lists them, if it is among the logs: \(command)")
     }
     Messages.hint("name each with --indexer KEY; `ab-linearize status` lists them where the base is stored")
   }

@@ -5,6 +5,7 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 import StoreToolKit
+import ToolKit
 
 /// The base of a database, built again in memory with only the operations that change its members. The order depends on
 /// nothing else, so it needs neither records nor programs.
@@ -14,6 +15,7 @@ final class MemberBase {
   let base: Autobase
   private let storage = MemoryBaseStorage(local: KeyPair(seed: Fixed32()))
   private let rule = Rule()
+  private var hasWarned = false
   /// A block that is missing although its log's newest one is stored. Nothing after it can be ordered.
   private(set) var hole: (key: Fixed32, index: UInt64)?
 
@@ -63,6 +65,13 @@ final class MemberBase {
       try base.hintWriter(log.key)
     }
     try base.advance()
+    if rule.hasChangedMembers, !hasWarned, try logs.verdict() == .none {
+      hasWarned = true
+      Messages.warning(
+        "this base is not known to be a database, but its values are taken to add and remove writers as those of one do: "
+          + "its members may have another order")
+      Messages.hint("without --live, the system core of a whole copy tells its indexers")
+    }
   }
 
   private final class Rule: Application {

@@ -45,7 +45,9 @@ final class CopiedBase {
         guard key != self.key else {
           throw ToolError(
             .negative, "the log of the base \(KeyIdentifier.encode(key)) is not stored here",
-            hint: "`hc-log replicate \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS` fetches it from a peer")
+            hint:
+              "`hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS` fetches it from a peer"
+          )
         }
         continue
       }

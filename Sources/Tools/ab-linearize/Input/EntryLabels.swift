@@ -11,20 +11,27 @@ final class EntryLabels {
   private let base: Autobase?
   private var isKnown = true
   private let open: () throws -> (OpenLogs, OperationNames)
-  private var opened: (logs: OpenLogs, operations: OperationNames)?
+  private let described: DescribedValues?
+  private var opened: (logs: OpenLogs, operations: OperationNames, values: ValueDecoder)?
 
   /// - Parameters:
   ///   - base: the one that a node keeps in the store.
   ///   - open: called only if an operation is asked for.
-  init(_ names: WriterNames, base: Autobase? = nil, open: @escaping () throws -> (OpenLogs, OperationNames)) {
+  init(
+    _ names: WriterNames, _ described: DescribedValues?, base: Autobase? = nil,
+    open: @escaping () throws -> (OpenLogs, OperationNames)
+  ) {
     self.names = names
+    self.described = described
     self.base = base
     self.open = open
   }
 
   /// - Parameter place: that of a log entry in the order.
-  convenience init(_ logs: OpenLogs, isKnown: Bool = true, place: @escaping (Checkout) -> Int?) {
-    self.init(logs.names) {
+  convenience init(
+    _ logs: OpenLogs, _ described: DescribedValues?, isKnown: Bool = true, place: @escaping (Checkout) -> Int?
+  ) {
+    self.init(logs.names, described) {
       var operations = OperationNames(after: logs.start?.view)
       try logs.read { operations.note(logs.inputs, place: place) }
       return (logs, operations)
@@ -32,8 +39,10 @@ final class EntryLabels {
     self.isKnown = isKnown
   }
 
-  private func source() throws -> (logs: OpenLogs, operations: OperationNames) {
-    let source = try opened ?? open()
+  private func source() throws -> (logs: OpenLogs, operations: OperationNames, values: ValueDecoder) {
+    if let opened { return opened }
+    let (logs, operations) = try open()
+    let source = (logs, operations, try ValueDecoder(logs, described))
     opened = source
     return source
   }
@@ -41,7 +50,7 @@ final class EntryLabels {
   func logs() throws -> OpenLogs { try source().logs }
 
   /// Nil for a base that is no database.
-  func definition() throws -> Definition? { try source().operations.definition }
+  func definition() throws -> Definition? { try source().values.definition(source().operations) }
 
   /// Visits the atomic batches that begin before a place, and returns the database after them.
   @discardableResult
@@ -81,10 +90,10 @@ final class EntryLabels {
     return found
   }
 
-  /// Nil unless the log entry holds the operation of a database.
+  /// Nil unless the log entry holds an operation that can be decoded.
   func operation(_ node: Checkout) throws -> ShownOperation? {
-    let (logs, operations) = try source()
-    return operations(logs.inputs.first { $0.key == node.key }?.message(node.length)?.value)
+    let (logs, operations, values) = try source()
+    return try values.operation(logs.inputs.first { $0.key == node.key }?.message(node.length)?.value, operations)
   }
 
   /// Adds the members `nodeName` and `operation` to the record of a log entry.

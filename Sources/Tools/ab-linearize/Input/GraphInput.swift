@@ -14,6 +14,7 @@ import ToolKit
 /// views: that of the causal stream, oldest node first.
 struct GraphInput: ParsableArguments {
   @OptionGroup var inputs: BaseInputs
+  @OptionGroup var spec: SpecOptions
 
   @Option(
     name: .customLong("indexer"),
@@ -45,10 +46,11 @@ struct GraphInput: ParsableArguments {
   ///
   /// - Parameter keptBytes: the number of bytes kept of each value.
   func order(keptBytes: Int, warnsOfStart: Bool = true) throws -> DrawnOrder {
+    let described = try spec.read()
     let opened = causal ? nil : try sources.openBase()
     if let opened, opened.isKept {
       try refuseCausalOptions()
-      return try baseHistory(opened.store, keptBytes)
+      return try baseHistory(opened.store, described, keptBytes)
     }
     let logs = try OpenLogs(sources, in: opened?.store, findsBase: !causal)
     return try logs.naming {
@@ -58,14 +60,14 @@ struct GraphInput: ParsableArguments {
         let (order, indexers) = try logs.read {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
         }
-        indexers.warn()
+        indexers.warn(logs)
         if warnsOfStart { warnOfLateStart(at: order.systemLength) }
-        let labels = EntryLabels(logs, isKnown: !indexers.isUnknown, place: order.position)
+        let labels = EntryLabels(logs, described, isKnown: !indexers.isUnknown, place: order.position)
         return .history(order, isKnown: !indexers.isUnknown, labels: labels)
       }
       let base = ClassicAutobase(inputs: logs.inputs)
       try logs.read { try inputs.applyFreezes(to: base, logs) }
-      return .causal(logs, base, try clock.map(logs.clock))
+      return .causal(logs, base, try clock.map(logs.clock), labels: EntryLabels(logs, described) { _ in nil })
     }
   }
 
@@ -80,10 +82,10 @@ struct GraphInput: ParsableArguments {
     return format == .alpha8 || format == .alpha9
   }
 
-  private func baseHistory(_ store: Corestore, _ keptBytes: Int) throws -> DrawnOrder {
+  private func baseHistory(_ store: Corestore, _ described: DescribedValues?, _ keptBytes: Int) throws -> DrawnOrder {
     try store.read {
       let base = try sources.base.open(store)
-      let labels = EntryLabels(try WriterNames(store), base: base) {
+      let labels = EntryLabels(try WriterNames(store), described, base: base) {
         (try OpenLogs(sources, in: store), OperationNames(base))
       }
       return .history(try base.drawnHistory(keptBytes), isKnown: true, labels: labels)
@@ -158,5 +160,5 @@ enum DrawnOrder {
   /// The order by votes, whether the indexers are known, and the labels of its log entries.
   case history(OrderHistory, isKnown: Bool, labels: EntryLabels)
   /// The order of the causal stream, which starts at a clock or else at the newest nodes.
-  case causal(OpenLogs, ClassicAutobase, CausalClock?)
+  case causal(OpenLogs, ClassicAutobase, CausalClock?, labels: EntryLabels)
 }

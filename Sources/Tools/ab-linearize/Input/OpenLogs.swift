@@ -4,6 +4,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreArchive
+import HypercoreCrypto
 import RecordStream
 import Registry
 import RegistryNode
@@ -23,6 +24,7 @@ final class OpenLogs {
   private var copiedBase: CopiedBase?
   private let origin: Origin
   private var storedStart: SignedStart?
+  private var evidence = DatabaseEvidence()
 
   private enum Origin {
     case store(Corestore, StoreWatcher?)
@@ -108,6 +110,25 @@ final class OpenLogs {
   var names: WriterNames {
     if let store, storedNodeNames == nil { storedNodeNames = StoredNodeNames.all(in: store) }
     return WriterNames(log: exactName, nodes: piped?.nodeNames ?? storedNodeNames ?? [:])
+  }
+
+  /// The command that completes the copy of a base in a store; nil for logs from elsewhere.
+  var wholeCopyCommand: String? {
+    guard copiedBase != nil, let key = sources.base.base?.key else { return nil }
+    return "`hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS`"
+  }
+
+  /// Whether a store or stream says that a node of a registry or database has written or keeps these logs.
+  var areOfNodes: Bool {
+    if store != nil, named.isEmpty, copiedBase == nil, sources.base.namespace == "registry" { return true }
+    let nodes = names.nodes
+    return inputs.contains { nodes[$0.key] != nil || exactName($0.key) == "registry/local" }
+  }
+
+  func verdict() throws -> DatabaseEvidence.Verdict {
+    var evidence = evidence
+    defer { self.evidence = evidence }
+    return try read { evidence.verdict(on: self) }
   }
 
   /// The record that comes before the blocks of a log.

@@ -6,11 +6,14 @@ import ToolKit
 enum LeftOver {
   /// Warns about each log that cannot be read to its end.
   ///
-  /// - Parameter unfinished: the first nodes of incomplete batches.
+  /// - Parameters:
+  ///   - unfinished: the first nodes of incomplete batches.
+  ///   - command: one that fetches what is missing.
   /// - Throws: `NegativeAnswer` when there is any such log.
-  static func report(_ gaps: [NodeOrder.Gap], unfinished: [Checkout] = []) throws {
+  static func report(_ gaps: [NodeOrder.Gap], unfinished: [Checkout] = [], fetchedBy command: String? = nil) throws {
     for gap in gaps { Messages.warning(text(gap)) }
     for node in unfinished { Messages.warning(unreadable(text(node))) }
+    if let command, gaps.contains(where: { $0.missing != nil }) { Messages.hint("\(command) fetches all writers") }
     if !gaps.isEmpty || !unfinished.isEmpty { throw NegativeAnswer() }
   }
 

@@ -125,8 +125,8 @@ extension LiveOrder {
   private static let patienceMilliseconds: Int32 = 2_000
 
   /// Writes the updates until the input ends, or a signal asks to end.
-  func run(_ form: OrderOutput.Form, tail: UInt64?) throws {
-    var output = OrderOutput(form, logs, tail: tail)
+  func run(_ form: OrderOutput.Form, _ described: DescribedValues?, tail: UInt64?) throws {
+    var output = OrderOutput(form, logs, OperationNames(), described, tail: tail)
     var told: String?
     repeat {
       let before = start

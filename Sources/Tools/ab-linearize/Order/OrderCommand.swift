@@ -9,6 +9,7 @@ struct OrderCommand: ParsableCommand {
     commandName: "order", abstract: "Print the entries of several logs in their merged order.")
 
   @OptionGroup var sources: LogSources
+  @OptionGroup var spec: SpecOptions
 
   @Option(
     name: .customLong("indexer"),
@@ -51,13 +52,14 @@ struct OrderCommand: ParsableCommand {
 
   func run() throws {
     Heap.growsInLargeSteps()
+    let described = try spec.read()
     if live {
-      return try LiveOrder(OpenLogs(sources, log, isLive: true)).run(form(), tail: tail)
+      return try LiveOrder(OpenLogs(sources, log, isLive: true)).run(form(), described, tail: tail)
     }
     let opened = log.isEmpty && indexer.isEmpty ? try sources.openBase() : nil
     if let opened, opened.isKept {
       let stored = try StoredOrder(sources, in: opened.store, withState: !text)
-      try write(stored, after: stored.start, stored.logs, stored.operations)
+      try write(stored, after: stored.start, stored.logs, stored.operations, described)
       return try LeftOver.report(stored.gaps)
     }
     let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
@@ -67,26 +69,26 @@ struct OrderCommand: ParsableCommand {
       try epochs.count == 1 && logs.start == nil
       ? NodeOrder(input.logs, indexers: epochs[0].indexers)
       : NodeOrder(logs.lateHistory(epochs) ?? OrderHistory(input.logs, epochs: epochs))
-    indexers.warn()
+    indexers.warn(logs)
     try write(
-      CollectedOrder(order: order, input: input), after: logs.start, logs, OperationNames(),
+      CollectedOrder(order: order, input: input), after: logs.start, logs, OperationNames(), described,
       isUnknown: indexers.isUnknown)
-    try LeftOver.report(order.gaps, unfinished: input.unfinished)
+    try LeftOver.report(order.gaps, unfinished: input.unfinished, fetchedBy: logs.wholeCopyCommand)
   }
 
   /// - Parameter isUnknown: whether the indexers are unknown, so that no position may be called final.
   private func write(
     _ order: any OrderedRecords, after start: SignedStart?, _ logs: OpenLogs, _ operations: OperationNames,
-    isUnknown: Bool = false
+    _ described: DescribedValues?, isUnknown: Bool = false
   ) throws {
     Heap.keepToTheEnd(order)
-    var output = OrderOutput(try form(), logs, operations, tail: tail, isUnknown: isUnknown)
+    var output = OrderOutput(try form(), logs, operations, described, tail: tail, isUnknown: isUnknown)
     try output.begin(at: start, before: order)
     try output.write(order)
     try output.end()
   }
 
   private func form() throws -> OrderOutput.Form {
-    text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode)
+    text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode || spec.isGiven)
   }
 }

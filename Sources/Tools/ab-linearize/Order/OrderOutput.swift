@@ -19,6 +19,8 @@ struct OrderOutput {
   private let form: Form
   private let logs: OpenLogs
   private var operations: OperationNames
+  private let described: DescribedValues?
+  private var values: ValueDecoder?
   /// Whether the indexers are unknown, so that no position may be called final.
   private let isUnknown: Bool
   private var hasHeader = false
@@ -27,10 +29,11 @@ struct OrderOutput {
   private var replayed: ReplayedEffects?
 
   init(
-    _ form: Form, _ logs: OpenLogs, _ operations: OperationNames = OperationNames(), tail: UInt64?,
+    _ form: Form, _ logs: OpenLogs, _ operations: OperationNames, _ described: DescribedValues?, tail: UInt64?,
     isUnknown: Bool = false
   ) {
     (self.form, self.logs, self.operations, self.tail, self.isUnknown) = (form, logs, operations, tail, isUnknown)
+    self.described = described
   }
 
   /// Records carry the state after which their places count. People are only told of it. Neither need it for a tail that
@@ -134,7 +137,10 @@ struct OrderOutput {
     let first = firstIndex(in: order)
     guard decodes else { return try order.forEach { if $0.index >= first { try body($0, nil, nil) } } }
     let stored = order as? StoredOrder
-    if stored == nil, replayed == nil {
+    try self.values?.renew()
+    let values = try self.values ?? ValueDecoder(logs, described)
+    self.values = values
+    if stored == nil, replayed == nil, described == nil {
       (replayed, operations) = (try ReplayedEffects(logs, isKnown: !isUnknown), OperationNames(after: logs.start?.view))
     }
     let effects: (any OrderEffects)? = stored?.effects ?? replayed
@@ -144,12 +150,17 @@ struct OrderOutput {
       batch.append(place)
       guard place.batch <= 1 else { return }
       var outcomes: [Checkout: WriteOutcome] = [:]
+      // The effects get every batch, since later values may show that the base is a database.
       if let effects, let definition = operations.definition {
         outcomes = try logs.read { effects.outcomes(of: batch, effects.next(batch), definition) }
       }
-      for place in batch where place.index >= first { try body(place, operations(place.value), outcomes[place.node]) }
+      for place in batch where place.index >= first {
+        let operation = try values.operation(place.value, operations)
+        let hasOutcome = values.definition(operations) != nil
+        try body(place, operation, hasOutcome ? outcomes[place.node] : nil)
+      }
       batch = []
     }
-    for place in batch where place.index >= first { try body(place, operations(place.value), nil) }
+    for place in batch where place.index >= first { try body(place, values.operation(place.value, operations), nil) }
   }
 }

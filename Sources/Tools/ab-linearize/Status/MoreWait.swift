@@ -1,4 +1,6 @@
+import ByteCoding
 import Corestore
+import HypercoreCrypto
 
 /// A reason to wait, or a gap in what is known, that the status of the base does not contain.
 struct MoreWait {
@@ -17,4 +19,23 @@ struct MoreWait {
     name: "indexers", text: "the keys of the indexers, which these logs do not show")
   /// The views are unknown, since this program does not have the rule that creates them.
   static let views = MoreWait(name: "views", text: "the signed lengths of the views, which these logs do not show")
+
+  /// A copy lacks blocks of a writer's log or of a view that the signed state has.
+  static func copy(of log: Fixed32, upTo length: UInt64, base: Fixed32) -> MoreWait {
+    MoreWait(
+      name: "copy",
+      text: "blocks of \(KeyIdentifier.encode(log)) up to \(length), which \(wholeCopy(base)) fetches")
+  }
+
+  /// Log entries are final, but the copy of the system core does not have them.
+  static func signedState(base: Fixed32) -> MoreWait {
+    MoreWait(
+      name: "copy",
+      text:
+        "a signed state with all final log entries, which \(wholeCopy(base)) fetches once the indexers have signed it")
+  }
+
+  private static func wholeCopy(_ base: Fixed32) -> String {
+    "`hc-log replicate --whole-base \(KeyIdentifier.encode(base))`"
+  }
 }

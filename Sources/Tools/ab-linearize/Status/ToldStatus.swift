@@ -10,7 +10,8 @@ import ToolKit
 ///
 /// Replays the base in memory with each rule that this program knows: the registry's, and one that appends every
 /// value as a block. The right rule produces a system core that the writers name, and blocks that they have signed.
-/// If no rule fits, the status covers only the order, as far as the indexers are known.
+/// If no rule fits, a copy of the system core tells what is signed. Without one, the status covers only the order, as far as
+/// the indexers are known.
 struct ToldStatus {
   let status: AutobaseStatus
   /// What the logs do not show.
@@ -44,15 +45,24 @@ struct ToldStatus {
       return
     }
     let indexers = try search.find()
-    let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
-    var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
+    let state = indexers.isUnknown ? nil : keys.newest.flatMap { CopiedState(logs, system: $0, of: bootstrap) }
+    let counted = state?.counted(messages) ?? messages
+    // A log that is counted whole keeps its length, so that a block that cannot be read is reported.
+    let lengths = zip(logs.inputs, zip(messages, counted)).map { log, read in
+      Checkout(
+        key: log.key,
+        length: read.0.messages.count == read.1.messages.count ? log.length : UInt64(read.1.messages.count))
+    }
+    let order = try OrderHistory(counted, epochs: indexers.epochs, keptBytes: 0)
+    var status = order.status(of: bootstrap, logs: lengths)
     status.isEncrypted = logs.encryption != nil
     // While the indexers are unknown, so is which of them must write.
     if indexers.isUnknown { status.wait = .nothing }
+    let lacking = try state?.complete(&status, counted, logs)
     self.status = status
     // Without values, all views are empty.
     let hasValues = messages.contains { $0.messages.contains { $0.value != nil } }
-    unknown = indexers.isUnknown ? [.indexers] : hasValues ? [.views] : []
+    unknown = lacking ?? (indexers.isUnknown ? [.indexers] : hasValues ? [.views] : [])
   }
 
   private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Fixed32) -> AutobaseStatus? {

@@ -15,7 +15,7 @@ struct ShownOperation {
 }
 
 /// Decodes the values of a base as operations, by the definition in its view or in its log entries. A later definition
-/// reads all earlier operations.
+/// reads all earlier operations. Without one it takes the registry's, so only ``ValueDecoder`` may show what it finds.
 struct OperationNames {
   /// Nil for a base that is no database.
   private let initial: Definition?
@@ -23,8 +23,6 @@ struct OperationNames {
   /// it changes no names, and its hash is one more that the next definition may have as its parent.
   private var later: [(place: UInt64, definition: Definition, drops: [Fixed32])] = []
 
-  /// Logs alone do not tell whether they belong to a registry, but values of other programs hardly look like its own.
-  ///
   /// - Parameter view: the database in the state after which the logs begin.
   init(after view: (any ReadableLog)? = nil) {
     initial = view.flatMap { try? DatabaseView($0, initial: .registry).definition() } ?? .registry

@@ -1,0 +1,47 @@
+import Registry
+import ToolKit
+
+/// Shows values as operations: by the files of `--spec`, or else by the schema of a database, if the logs are those of one.
+final class ValueDecoder {
+  private let logs: OpenLogs
+  private var described: DescribedValues?
+  private var verdict: DatabaseEvidence.Verdict
+  private var hasToldOfBytes = false
+
+  init(_ logs: OpenLogs, _ described: DescribedValues?) throws {
+    (self.logs, self.described) = (logs, described)
+    verdict = described == nil ? try logs.verdict() : .none
+  }
+
+  /// Looks again at logs that have grown.
+  func renew() throws { if described == nil { verdict = try logs.verdict() } }
+
+  /// The database whose operations the values are; nil for any other base.
+  func definition(_ names: OperationNames) -> Definition? {
+    described == nil && (verdict != .none || names.definition?.isBuiltIn == false) ? names.definition : nil
+  }
+
+  /// Nil for a value that stays bytes. The first of these gets a message.
+  func operation(_ value: [UInt8]?, _ names: OperationNames) throws -> ShownOperation? {
+    guard let value else { return nil }
+    if described != nil {
+      let operation = try described?.operation(value, in: logs)
+      if operation == nil { once { Messages.warning("some values do not fit --spec, and are shown as bytes") } }
+      return operation
+    }
+    if let definition = definition(names) {
+      if verdict == .certain || !definition.isBuiltIn || DatabaseEvidence.operation(exactly: value) != nil {
+        return names(value)
+      }
+    }
+    if !Terminal.isText(value) {
+      once { Messages.note("values of an unknown schema are shown as bytes; --spec DIR names their program's files") }
+    }
+    return nil
+  }
+
+  private func once(_ tell: () -> Void) {
+    if !hasToldOfBytes { tell() }
+    hasToldOfBytes = true
+  }
+}
