@@ -77,7 +77,8 @@ extension RegistryFailure {
     case let error as FormError: self = .refused("\(error)", .badRequest)
     case let refusal as WriteRefusal: self = .refused("\(refusal)", code: refusal.code.rawValue)
     case let doubt as MembersInDoubt:
-      self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", .memberInDoubt)
+      let parts = ["\(doubt)", doubt.patience, "when they know it, run `\(doubt.remedy)`"]
+      self = .refused(parts.compactMap(\.self).joined(separator: "; "), .memberInDoubt)
     case let refusal as MemberRefusal: self = .refused(refusal.textForCallers, refusal.code)
     case is LongWork: self = .busy("The node is ordering many log entries")
     case is SlowProgram: self = .busy("\(error)")

@@ -6,8 +6,9 @@ extension MembersInDoubt: ToolErrorConvertible {
     ToolError(
       .refused, "\(self)",
       hints: [
+        patience,
         "docs/11-javascript.md shows what a JavaScript node needs to know it",
         "when they know it, or never run again, run `\(remedy)`",
-      ])
+      ].compactMap(\.self))
   }
 }

@@ -19,6 +19,11 @@ public struct MembersInDoubt: Error, Hashable, Sendable {
   public var remedy: String {
     "registry-admin confirm " + members.map { KeyIdentifier.encode($0.key) }.joined(separator: " ")
   }
+
+  /// The advice to wait, if a member has sent no heartbeat yet.
+  package var patience: String? {
+    members.contains { $0.name == nil } ? "if a hypertools node has just been added, try again in a moment" : nil
+  }
 }
 
 extension MembersInDoubt: CustomStringConvertible {
