@@ -31,6 +31,8 @@ package enum FailureCode: String, CaseIterable, Sendable {
   case notDeterministic = "NOT_DETERMINISTIC"
   case indexIncomplete = "INDEX_INCOMPLETE"
   case noDrives = "NO_DRIVES"
+  /// Too few members can keep files for a version to get its replicas.
+  case tooFewReplicas = "TOO_FEW_REPLICAS"
   case stateGone = "STATE_GONE"
   /// The node of a stored write was no member at the write's place in the order.
   case ignored = "IGNORED"
@@ -85,7 +87,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
     switch self {
     case .notAWriter, .notAWriterKey, .lastIndexer, .lastCopy, .tooFewLeft, .tooManyIndexers, .viewDiffers,
       .memberInDoubt, .badInvitation, .nameTaken, .notUnique, .staleSchema, .refused, .notDeterministic,
-      .indexIncomplete, .noDrives, .ignored:
+      .indexIncomplete, .noDrives, .tooFewReplicas, .ignored:
       (.refusal, 409)
     case .notAuthorized: (.refusal, 403)
     case .noSuchEntry: (.refusal, 404)

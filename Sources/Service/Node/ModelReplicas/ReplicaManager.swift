@@ -368,10 +368,15 @@ package final class ReplicaManager {
     }
   }
 
+  /// Nil, too, while the members cannot be read.
+  private var filelessMembers: FilelessMembers? {
+    try? node.base.reading { try FilelessMembers(at: node, gate) { heartbeats.exchange.table[$0] != nil } }
+  }
+
   package func status(at now: UInt64) -> ReplicaStatus? {
     self.now = now
     guard let replicas, !catalog.items.isEmpty || !models.plain.drives.isEmpty else { return nil }
-    return ReplicaStatus(catalog, replicas, try? holders(), failure: failure)
+    return ReplicaStatus(catalog, replicas, try? holders(), filelessMembers, failure: failure)
   }
 
   /// The value for ``LiveStatus/lastReplicas``.
@@ -474,6 +479,7 @@ package final class ReplicaManager {
   }
 
   private func hold(_ id: VersionID?) throws -> HoldReply {
+    if let filelessMembers { throw RegistryFailure.refused("\(filelessMembers)", .tooFewReplicas) }
     guard let id, let item = catalog.byID[id]?.first(where: { !$0.key.isInTrash }),
       let queue = replicas?.queue
     else {

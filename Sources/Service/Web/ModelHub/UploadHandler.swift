@@ -22,7 +22,8 @@ struct UploadHandler {
     (self.request, self.readerPool, self.uploads, self.presignedURLs) = (request, readerPool, uploads, presignedURLs)
   }
 
-  /// Tells a client which files to upload, and how. Invalid paths and lack of space are refused before any upload.
+  /// Tells a client which files to upload, and how. Invalid paths, and a lack of space or of members that keep files,
+  /// are refused before any upload.
   func preupload(_ name: String, _ branch: String) throws {
     let body = try request.json()
     let files = body["files"]?.array ?? []
@@ -54,6 +55,7 @@ struct UploadHandler {
       if isLarge { answer["oid"] = present[path].map { .string("\($0.hash)") } }
       return .object(answer)
     }
+    try Publisher.checkReplicas(readerPool.access(for: request.caller))
     // Check for space now, since Xet clients do not show the error messages of upload requests.
     try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
     // Only a warning, since the client may not use Xet, and a file of the same size may be unchanged.

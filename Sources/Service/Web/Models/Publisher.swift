@@ -32,7 +32,7 @@ package struct Publisher {
       throw ModelFailure.badName(flaw: excess)
     }
     let registry = try seen ?? access.read()
-    // Calls that change nothing show whether the node keeps files, and whether this caller may write.
+    // Calls that change nothing show whether the node and enough members keep files, and whether this caller may write.
     let trial = ModelOperation.moveRefs(name: name, [])
     let replies = Result { try access.client() }.map {
       (hold: $0.begin(NodeMethod.holdVersion.rawValue, [0]), write: $0.begin(ModelOperation.method, trial.encoded()))
@@ -46,6 +46,13 @@ package struct Publisher {
     _ = try holding(replies.get().hold)
     do { _ = try replies.get().write() } catch let refusal as NodeClient.Refusal where refusal.code == .memberInDoubt {
       _ = try access.submit(trial)
+    }
+  }
+
+  /// Throws the node's refusal if too few members keep files, for a caller that must know long before it publishes.
+  package static func checkReplicas(_ access: RegistryAccess) throws {
+    do { _ = try access.client().call(NodeMethod.holdVersion.rawValue, [0]) } catch {
+      if (error as? NodeClient.Refusal)?.code == .tooFewReplicas { throw error }
     }
   }
 

@@ -36,6 +36,7 @@ extension NodeClient.Refusal: ToolErrorConvertible {
       ToolError(
         .refused, "\(place) keeps no files: it runs without --drives",
         hint: "start it with --drives, or use another node")
+    case .tooFewReplicas: ToolError(.refused, reason)
     default: ToolError(code == .otherSchema ? .negative : status, "\(place) refuses \(method): \(reason)")
     }
   }

@@ -12,9 +12,11 @@ package struct ReplicaHolders {
 
   /// - Parameter nodes: the liveness of the members as a running node sees it; empty if no node runs.
   package init(_ nodes: [LiveStatus.Node], members: [Fixed32], indexerCount: Int) {
-    (self.members, needed) = (members, indexerCount / 2 + 1)
+    (self.members, needed) = (members, Self.needed(among: indexerCount))
     self.nodes = Dictionary(nodes.map { ($0.key, $0) }) { first, _ in first }
   }
+
+  static func needed(among indexerCount: Int) -> Int { indexerCount / 2 + 1 }
 
   /// The holders that are members, and not known to be down.
   package func present(_ standing: VersionTable.Standing) -> [Fixed32] {

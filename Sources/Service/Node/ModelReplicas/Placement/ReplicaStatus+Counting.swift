@@ -3,7 +3,10 @@ import NodeCore
 import Registry
 
 extension ReplicaStatus {
-  init(_ catalog: VersionCatalog, _ replicas: LocalReplicas, _ holders: ReplicaHolders?, failure: String?) {
+  init(
+    _ catalog: VersionCatalog, _ replicas: LocalReplicas, _ holders: ReplicaHolders?, _ fileless: FilelessMembers?,
+    failure: String?
+  ) {
     self.init()
     (versionCount, keptCount) = (catalog.items.count, replicas.keptVersions.count)
     trashByteCount = replicas.trashByteCount(catalog)
@@ -14,7 +17,7 @@ extension ReplicaStatus {
     shortCount = short.count
     func others(_ count: Int) -> String { count > 1 ? ", and \(count - 1) more" : "" }
     if let (count, key) = short.min(by: <), let holders {
-      let advice = "members keep one if they run with --drives and have room"
+      let advice = fileless?.description ?? "members keep one if they run with --drives and have room"
       waits.append(
         NodeWait(
           .copies,
