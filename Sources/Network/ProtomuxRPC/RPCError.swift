@@ -12,7 +12,8 @@ public struct RPCError: Error, Hashable, Sendable {
     case encodeError = "ENCODE_ERROR"
     /// No response arrived in time. Whether the request was carried out is unknown.
     case timeoutExceeded = "TIMEOUT_EXCEEDED"
-    /// The channel or connection closed, or was never accepted. Whether the request was carried out is unknown.
+    /// The channel or connection closed, or was never accepted. Whether the request was carried out is unknown,
+    /// unless the message says that the channel was rejected.
     case channelClosed = "CHANNEL_CLOSED"
     /// This side closed the channel without waiting for its calls.
     case channelDestroyed = "CHANNEL_DESTROYED"
@@ -83,6 +84,8 @@ public struct RPCError: Error, Hashable, Sendable {
   public static let closed = RPCError(.channelClosed, "channel closed")
   /// The error of calls on a channel that this side destroyed.
   public static let destroyed = RPCError(.channelDestroyed, "channel destroyed")
+  /// The error of calls on a channel that the peer has refused to open. It has not carried them out.
+  package static let rejected = RPCError(.channelClosed, "the server rejected the RPC channel, and took no call")
   /// The error of a call whose task was cancelled.
   package static let cancelled = RPCError(.channelDestroyed, "the task was cancelled")
 }

@@ -19,7 +19,7 @@ extension RPCCallTool: ToolHelp {
       "Loading many records": "--batch --check --keep-going --atomic --progress --encoding --short-rows",
       "Safe writes": "--if-absent --if-unchanged --once --idempotency-key --return",
       "Output": "--csv --exact --json --hex",
-      "Connecting": "--ping --make-identity --retries --base --system --dht",
+      "Connecting": "--ping --make-identity --retries --base --system --dht --channel --channel-id",
       "Methods with their own encoding": "--raw --binary --schema --request --response",
     ]
   }

@@ -1,6 +1,8 @@
 public import ByteCoding
 public import HypercoreCrypto
+internal import Protomux
 public import ProtomuxRPC
+internal import Synchronization
 
 /// Calls the methods of one server over one connection.
 public final class RPCClient: Sendable {
@@ -19,8 +21,8 @@ public final class RPCClient: Sendable {
   public static func share(
     _ connection: Connection, serverKey: Fixed32, channelIdentifier: [UInt8]? = nil, capabilitySecret: Fixed32? = nil
   ) -> (RPCClient, any ConnectionPart) {
-    let part = RPCClientPart(
-      connection, identifier: channelIdentifier ?? serverKey.bytes, secret: capabilitySecret, ownsConnection: false)
+    let key = RPCChannel(identifier: channelIdentifier).key(at: serverKey)
+    let part = RPCClientPart(connection, key: key, secret: capabilitySecret, ownsConnection: false)
     return (RPCClient(connection, part), part)
   }
 
@@ -52,13 +54,22 @@ public final class RPCClient: Sendable {
     channelIdentifier: [UInt8]? = nil, capabilitySecret: Fixed32? = nil,
     onOpen: @escaping @Sendable (RPCClient) -> Void, onClose: (@Sendable (TransportError) -> Void)? = nil
   ) async throws(TransportError) -> RPCClient {
+    try await connect(
+      on: loop, to: server, keyPair: keyPair, settings: settings, channel: RPCChannel(identifier: channelIdentifier),
+      secret: capabilitySecret, onOpen: onOpen, onClose: onClose)
+  }
+
+  /// The same, for a channel with any name.
+  package static func connect(
+    on loop: TransportLoop, to server: PeerAddress, keyPair: KeyPair, settings: TransportSettings, channel: RPCChannel,
+    secret: Fixed32? = nil, onOpen: @escaping @Sendable (RPCClient) -> Void = { _ in },
+    onClose: (@Sendable (TransportError) -> Void)? = nil
+  ) async throws(TransportError) -> RPCClient {
     let (address, serverKey) = (server.address, server.publicKey)
     let (connection, router) = try await Connector.connect(
       on: loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: settings
     ) { _, connection in
-      session(
-        on: connection, identifier: channelIdentifier ?? serverKey.bytes, secret: capabilitySecret, onOpen: onOpen,
-        onClose: onClose)
+      session(on: connection, key: channel.key(at: serverKey), secret: secret, onOpen: onOpen, onClose: onClose)
     }
     guard let part = router.parts.first as? RPCClientPart else { preconditionFailure("a router keeps its parts") }
     return RPCClient(connection, part)
@@ -69,20 +80,21 @@ public final class RPCClient: Sendable {
   /// - Parameter onEnd: called once, on the event loop, with the reason why there was no connection or why it ended.
   package static func dial(
     _ server: PeerAddress, on loop: TransportLoop, keyPair: KeyPair, settings: TransportSettings,
-    onOpen: @escaping @Sendable (RPCClient) -> Void, onEnd: @escaping @Sendable (TransportError) -> Void
+    channel: RPCChannel = RPCChannel(), onOpen: @escaping @Sendable (RPCClient) -> Void,
+    onEnd: @escaping @Sendable (TransportError) -> Void
   ) {
     Connector.dial(
       server, on: loop, keyPair: keyPair, settings: settings,
       makeSession: { _, connection in
-        session(on: connection, identifier: server.publicKey.bytes, secret: nil, onOpen: onOpen, onClose: onEnd)
+        session(on: connection, key: channel.key(at: server.publicKey), secret: nil, onOpen: onOpen, onClose: onEnd)
       }, onFailure: onEnd)
   }
 
   private static func session(
-    on connection: Connection, identifier: [UInt8], secret: Fixed32?, onOpen: (RPCClient) -> Void,
+    on connection: Connection, key: PairKey, secret: Fixed32?, onOpen: (RPCClient) -> Void,
     onClose: (@Sendable (TransportError) -> Void)?
   ) -> ConnectionRouter {
-    let part = RPCClientPart(connection, identifier: identifier, secret: secret, ownsConnection: true)
+    let part = RPCClientPart(connection, key: key, secret: secret, ownsConnection: true)
     part.onClose = onClose
     onOpen(RPCClient(connection, part))
     return ConnectionRouter([part])
@@ -100,6 +112,9 @@ public final class RPCClient: Sendable {
 
   /// The address of the server, also when it was found by its key.
   public var serverAddress: TransportAddress { connection.address }
+
+  /// Nil unless the server has rejected the channel. Then the channels that it has opened by itself, if any.
+  package var offersAfterRejection: [RPCChannel]? { part.rejection.withLock { $0 } }
 
   /// Calls a method and waits for its reply.
   ///

@@ -2,6 +2,7 @@ internal import ByteCoding
 internal import HypercoreCrypto
 internal import Protomux
 internal import ProtomuxRPC
+internal import Synchronization
 
 /// The calling side of the RPC channel of one connection. Belongs to the event loop.
 final class RPCClientPart: ConnectionPart, @unchecked Sendable {
@@ -11,6 +12,11 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
   private var endpoint: RPCEndpoint?
   private var completions: [UInt64: Completion] = [:]
   private var isClosing = false
+  private var hasOpened = false
+  /// The first channels that the server has opened by itself, and that may be for calls.
+  private var offers: [RPCChannel] = []
+  /// Those offers, once the server has rejected this channel. From any thread.
+  let rejection = Mutex<[RPCChannel]?>(nil)
   /// Whether the connection serves only these calls, and closes with their channel.
   private let ownsConnection: Bool
   var onClose: (@Sendable (TransportError) -> Void)?
@@ -19,7 +25,7 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
 
   var isOverloaded: Bool { holdsBack?() == true }
 
-  init(_ connection: Connection, identifier: [UInt8], secret: Fixed32?, ownsConnection: Bool) {
+  init(_ connection: Connection, key: PairKey, secret: Fixed32?, ownsConnection: Bool) {
     self.secret = secret
     self.ownsConnection = ownsConnection
     var handshake: [UInt8] = []
@@ -27,7 +33,6 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
       let capability = SharedCapability.make(.initiator, secret: secret, handshakeHash: connection.handshakeHash)
       handshake = CapabilityHandshake(capability: capability).encoded()
     }
-    let key = PairKey(ProtomuxRPC.protocolName, identifier)
     endpoint = (try? connection.mux.open(key, handshake: handshake)).map { RPCEndpoint(channel: $0) }
   }
 
@@ -38,6 +43,7 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
     _ completion: @escaping Completion
   ) -> UInt64? {
     do throws(RPCError) {
+      if !hasOpened, rejection.withLock({ $0 != nil }) { throw .rejected }
       guard connection.closeReason == nil, !isClosing,
         let id = try endpoint?.call(
           method, value, timeoutMilliseconds: timeoutMilliseconds, now: connection.now, on: &connection.mux)
@@ -75,7 +81,9 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
   func handle(_ event: MuxEvent, on connection: Connection) throws(ProtomuxError) {
     switch event {
     case .offered: return
-    case .opened(_, let handshake): if !verify(handshake, on: connection) { giveUp(connection) }
+    case .opened(_, let handshake):
+      hasOpened = true
+      if !verify(handshake, on: connection) { giveUp(connection) }
     case .message(_, let type, let payload):
       let event = try endpoint?.receive(type: type, payload: payload, on: &connection.mux)
       switch event {
@@ -84,15 +92,24 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
         endpoint?.respond(to: request.id, .failure(.unknownMethod(request.method)), on: &connection.mux)
       case nil: break
       }
-    case .closed:
-      finish(endpoint?.closed() ?? [])
+    case .closed(_, let isRemote):
+      // Calls leave before the server answers, so only a rejection shows that it took none. A lost connection does not.
+      let isRejected = isRemote && !hasOpened
+      if isRejected { rejection.withLock { $0 = offers } }
+      finish(endpoint?.closed(isRejected ? .rejected : .closed) ?? [])
       if ownsConnection { connection.close() }
     }
   }
 
   func owns(_ channel: MuxChannel) -> Bool { endpoint?.channel == channel }
 
-  func answer(_ key: PairKey, on connection: Connection) -> Bool { false }
+  func answer(_ key: PairKey, on connection: Connection) -> Bool {
+    let isOther = ["hypercore", "hypertools/", "wakeup"].contains { key.protocolName.hasPrefix($0) }
+    if !isOther, offers.count < 3, key.protocolName.utf8.count + key.identifier.count <= 256 {
+      offers.append(RPCChannel(name: key.protocolName, identifier: key.identifier))
+    }
+    return false
+  }
 
   private func verify(_ handshake: ArraySlice<UInt8>, on connection: Connection) -> Bool {
     guard let secret else { return true }

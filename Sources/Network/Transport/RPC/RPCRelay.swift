@@ -82,7 +82,7 @@ final class RelayLine: @unchecked Sendable {
   private static let abandoned = RPCError.Cause("The caller has given up", code: "ABANDONED")
 
   func opened(_ connection: Connection, serverKey: Fixed32) -> RPCClientPart {
-    let part = RPCClientPart(connection, identifier: serverKey.bytes, secret: nil, ownsConnection: true)
+    let part = RPCClientPart(connection, key: RPCChannel().key(at: serverKey), secret: nil, ownsConnection: true)
     part.holdsBack = { [caller] in !caller.connection.isWritable }
     part.onClose = { [self] _ in forget() }
     let waiting = waiting

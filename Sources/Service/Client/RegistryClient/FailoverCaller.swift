@@ -65,7 +65,7 @@ final class FailoverCaller: CallTarget, Sendable {
         let limit = max(1, repeatability == .never ? left : min(left, Self.attemptMilliseconds))
         do throws(RPCError) { return try await attempt(name, request, client, server, within: limit) } catch {
           (failure, reason) = (RetryPolicy.Failure(error), error)
-          if failure == .noAnswer, error != .cancelled { connections.discard(client, of: server) }
+          if !failure.isAnswer, error != .cancelled { connections.discard(client, of: server) }
         }
       }
       guard !Task.isCancelled else { throw .cancelled }

@@ -35,7 +35,8 @@ package final class NodeClient: @unchecked Sendable {
 
   package enum NoAnswer: Error {
     case unreachable(TransportError)
-    /// The call may have been carried out. The server is nil for the node of the caller's own store.
+    /// The call may have been carried out, unless the error is `rejected`. The server is nil for the node of the
+    /// caller's own store.
     case silent(PeerAddress?, RPCError)
 
     /// A wrong key is reported last among the failures of several nodes, since the others may answer later.
@@ -110,7 +111,7 @@ package final class NodeClient: @unchecked Sendable {
     var (problems, refusals, first): ([NoAnswer], [Refusal], Attempt?) = ([], [], first)
     func reported(_ refusal: Refusal) -> Refusal {
       guard RegistryMethod.writes(method),
-        problems.contains(where: { if case .silent = $0 { true } else { false } })
+        problems.contains(where: { if case .silent(_, let error) = $0 { error != .rejected } else { false } })
       else { return refusal }
       let error = RetryPolicy.notingUnansweredAttempt(refusal.error)
       return Refusal(server: refusal.server, caller: refusal.caller, method: method, error: error)
@@ -126,7 +127,7 @@ package final class NodeClient: @unchecked Sendable {
           hasUntriedServer: true)
         guard action == .nextServer else { throw reported(refusal) }
         failOver(from: index)
-        guard failure == .noAnswer else {
+        guard !failure.isAnswer else {
           refusals.append(refusal)
           continue
         }

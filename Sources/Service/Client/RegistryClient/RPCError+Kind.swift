@@ -18,7 +18,7 @@ extension RPCError {
 
   public var kind: Kind {
     if self == .cancelled { return .cancelled }
-    if RetryPolicy.Failure(self) == .noAnswer { return .unavailable }
+    if !RetryPolicy.Failure(self).isAnswer { return .unavailable }
     guard let known = FailureCode(cause?.code) else { return .fault }
     return switch known.kind {
     case .refusal: known == .conditionFailed ? .conditionFailed : .refused

@@ -5,7 +5,7 @@ package import RegistryCalls
 /// own limit on the number of attempts, and the pauses between them.
 package enum RetryPolicy {
   package enum Failure: Sendable, Equatable {
-    /// No connection was made, so the request was not sent.
+    /// No connection was made, or the server rejected the channel. So it has not taken the request.
     case unreachable
     /// The request was sent, and then timed out or lost its connection. It may have been applied.
     case noAnswer
@@ -14,8 +14,10 @@ package enum RetryPolicy {
 
     package init(_ error: RPCError) {
       let isUnanswered = [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code)
-      self = isUnanswered ? .noAnswer : .answer(FailureCode(error.cause?.code))
+      self = error == .rejected ? .unreachable : isUnanswered ? .noAnswer : .answer(FailureCode(error.cause?.code))
     }
+
+    package var isAnswer: Bool { self != .unreachable && self != .noAnswer }
 
     package var mayHaveBeenApplied: Bool { self == .noAnswer || self == .answer(.notSigned) }
 

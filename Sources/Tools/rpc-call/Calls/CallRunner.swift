@@ -51,6 +51,8 @@ final class CallRunner {
   private var failoverReason: RPCError?
   /// Until when ``awaitsRestart()`` holds.
   private var restartDeadline: UInt64?
+  /// ``OnceKey/isAtStake`` before the present connection.
+  private var wasAtStake = false
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
@@ -211,6 +213,7 @@ final class CallRunner {
     let deadline = window.deadline ?? .max
     let limit = min(settings.attemptMilliseconds, deadline > now ? deadline - now : 1)
     let (sender, unsent) = (sender, sendable)
+    wasAtStake = settings.once?.isAtStake == true
     link.dial(on: loop, within: limit, mailbox) { connection, client in
       // After the limit, the runner may have sent the calls elsewhere. It sends unrepeatable calls itself.
       let batch = unsent.isRepeatable && monotonicMilliseconds() <= now + limit ? unsent : CallWindow.Batch(end: 0)
@@ -247,6 +250,10 @@ final class CallRunner {
       // The signal is about to end the process.
       while Signals.termination != nil { pause() }
       let (text, cause) = link.ended(reason)
+      if cause == .rejection {
+        window.unsend()
+        settings.once?.isAtStake = wasAtStake
+      }
       // A stopping node hangs up right after its answer, which says more than the hang-up does.
       guard cause == .hangUp, let error = failoverReason else { return try linkFailed(text, cause) }
       try linkFailed(error.cause?.message ?? error.message, .timeout)

@@ -1,6 +1,7 @@
 import HypercoreCrypto
 import RegistryCalls
 import ToolKit
+import Transport
 import TransportToolKit
 
 /// Whom to call, and how long to try.
@@ -23,6 +24,7 @@ struct CallSettings: Sendable {
   var isOfStore = false
   /// Whether to say nothing of failed attempts.
   var isQuiet = false
+  var channel = RPCChannel()
 
   /// The consistency to send. Streamed writes are not `settled`, since later ones could overtake one that waits.
   /// Membership changes all wait, in order.

@@ -34,6 +34,8 @@ struct CallWindow {
   private var nextToSend = 0
   /// The number after the last call that was ever sent.
   private var sentEnd = 0
+  /// The same before the present connection.
+  private var earlierSentEnd = 0
   /// The number after the last call that a server has accepted.
   private var acceptedEnd = 0
   /// The number after the last call that must not be made twice.
@@ -99,6 +101,9 @@ struct CallWindow {
     sentEnd = max(sentEnd, nextToSend)
   }
 
+  /// Forgets what was sent on this connection, whose server has taken none of it.
+  mutating func unsend() { (nextToSend, sentEnd) = (first, earlierSentEnd) }
+
   /// The calls that were sent on this connection and have no answer. The server may have carried them out, or may yet.
   var inDoubt: [Int] { (first..<nextToSend).filter { slots[$0 - first].isOpen } }
 
@@ -130,7 +135,7 @@ struct CallWindow {
   mutating func rewind(marksRepeats: Bool = false) {
     if marksRepeats { for number in inDoubt { self[number].isRepeated = true } }
     for index in slots.indices { if case .awaitingRetry = slots[index].state { slots[index].state = .open } }
-    nextToSend = first
+    (nextToSend, earlierSentEnd) = (first, sentEnd)
   }
 
   /// Notes that the writes in doubt get no answer from their server, before they are sent to the next one.

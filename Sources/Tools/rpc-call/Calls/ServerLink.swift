@@ -24,6 +24,8 @@ struct ServerLink {
     case integrity
     /// The server has proved its key, and then ended the connection.
     case hangUp
+    /// The server has refused to open the channel, and so has taken no call.
+    case rejection
     case other
   }
 
@@ -39,6 +41,11 @@ struct ServerLink {
   private var lastCause: Cause?
   /// Why the last server could not be reached by its key.
   private var dhtFailure: DHTFailure?
+  /// The servers that have rejected the channel; nil once anything else has happened. Each gets a second attempt,
+  /// since a node also rejects the channel while it stops.
+  private var rejecting: Set<Int>? = []
+  /// The channels that the last of them has offered instead.
+  private var offers: [RPCChannel] = []
 
   init(_ settings: CallSettings) {
     self.settings = settings
@@ -61,7 +68,9 @@ struct ServerLink {
     transport.handshakeTimeoutMilliseconds = limit
     transport.maximumFrameByteCount = 16 << 20
     let number = number
-    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { client in
+    RPCClient.dial(
+      server.peer, on: loop, keyPair: settings.identity, settings: transport, channel: settings.channel
+    ) { client in
       Interruption.shared.client.withLock { $0 = client }
       onOpen(number, client)
     } onEnd: {
@@ -85,12 +94,16 @@ struct ServerLink {
   mutating func answered() {
     rotation.answered()
     isIntegrityFailure = false
-    lastCause = nil
+    (lastCause, rejecting) = (nil, nil)
   }
 
   /// Notes why the connection has ended, and says it in words.
   mutating func ended(_ reason: TransportError) -> (text: String, cause: Cause) {
     dhtFailure = reason.dhtFailure
+    if case .open(let client) = state, let offers = client.offersAfterRejection {
+      self.offers = offers
+      return (RPCError.rejected.message, .rejection)
+    }
     // This side closes a connection only after the server has closed the channel on it.
     let text = if case .closed = reason { "the server closed the RPC channel" } else { "\(reason)" }
     if reason.isIntegrityFailure { return (text, .integrity) }
@@ -103,12 +116,18 @@ struct ServerLink {
   /// - Parameter hasCallsInDoubt: whether calls were sent that have no answer.
   /// - Returns: what to tell the user when no attempt is left; nil otherwise.
   mutating func failed(_ reason: String, _ cause: Cause, hasCallsInDoubt: Bool) -> String? {
-    if !settings.isQuiet { Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)") }
+    if cause != .rejection { rejecting = nil }
+    let isRejectedAgain = rejecting?.insert(rotation.current).inserted == false
+    // The rejection of the only server is told once, by the error.
+    if !settings.isQuiet, !isRejectedAgain, rejecting == nil || settings.servers.count > 1 {
+      Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)")
+    }
     isIntegrityFailure = isIntegrityFailure || cause == .integrity
     lastCause = cause
     // The time limit ends a row of timeouts. Without retries, no call is made twice.
     rotation.failed(
-      isFinal: cause == .integrity, isTimeout: cause == .timeout && (settings.retryCount > 0 || !hasCallsInDoubt))
+      isFinal: cause == .integrity || isRejectedAgain,
+      isTimeout: cause == .timeout && (settings.retryCount > 0 || !hasCallsInDoubt))
     guard rotation.hardFailureCount <= settings.retryCount, !rotation.isExhausted else {
       return rotation.failureCount == 1 ? "no answer" : "no answer in \(rotation.failureCount) attempts"
     }
@@ -129,11 +148,16 @@ struct ServerLink {
     if isIntegrityFailure, rotation.isExhausted {
       return ToolError(.integrity, text, hint: "check the key and the address of the server")
     }
+    if rejecting?.count == settings.servers.count {
+      return ToolError(
+        .incompatible, "\(settings.method): \(RPCError.rejected.message)", hint: ChannelOptions.hint(offers: offers))
+    }
     return ToolError(
       .temporary, "\(settings.method): \(text)", hints: [dhtFailure?.nextStep ?? nextStep].compactMap(\.self))
   }
 
   private var nextStep: String? {
+    if lastCause == .rejection { return ChannelOptions.hint(offers: offers) }
     guard lastCause == .hangUp else {
       if settings.isOfStore {
         return "is the node of this store running? `registry-admin status` tells, and `registry-admin start` resumes it"

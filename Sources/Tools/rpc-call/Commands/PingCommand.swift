@@ -61,7 +61,7 @@ struct PingCommand {
     let begin = monotonicMicroseconds()
     do {
       let client = try await RPCClient.connect(
-        on: loop, to: server.address, serverKey: server.key, keyPair: settings.identity, settings: transport)
+        on: loop, to: server.peer, keyPair: settings.identity, settings: transport, channel: settings.channel)
       let connected = monotonicMicroseconds()
       if server.address == .dht { report.foundAddress = client.serverAddress }
       report.connectMicroseconds = connected - begin
@@ -69,6 +69,9 @@ struct PingCommand {
         _ = try await client.call("", [], timeoutMilliseconds: settings.timeoutMilliseconds)
       } catch {
         switch error.code {
+        case _ where error == .rejected:
+          (report.failure, report.status) = (error.message, .incompatible)
+          report.hint = ChannelOptions.hint(offers: client.offersAfterRejection ?? [])
         case .timeoutExceeded, .channelClosed, .channelDestroyed:
           report.failure = error.code == .timeoutExceeded ? "no answer in time" : "the server closed the RPC channel"
           report.status = .temporary

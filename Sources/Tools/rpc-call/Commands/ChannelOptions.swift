@@ -1,0 +1,57 @@
+import ArgumentParser
+import ByteCoding
+import HypercoreCrypto
+import ToolKit
+import Transport
+
+/// The options that name the RPC channel of another service.
+struct ChannelOptions: ParsableArguments {
+  private static let textPrefix = "text:"
+
+  @Option(
+    name: .customLong("channel"),
+    help: ArgumentHelp("The protocol name of the server's RPC channel (default: protomux-rpc).", valueName: "name"))
+  var name: String?
+
+  @Option(
+    name: .customLong("channel-id"),
+    help: ArgumentHelp("Its id: a key, hex, text:TEXT, or none (default: the server's key).", valueName: "id"))
+  var identifier: String?
+
+  func validate() throws {
+    if name == "" { throw ValidationError("--channel is empty") }
+    if let identifier, Self.bytes(of: identifier) == nil {
+      throw ValidationError("--channel-id takes a key, hex digits, text:TEXT, or none")
+    }
+  }
+
+  var channel: RPCChannel { RPCChannel(name: name, identifier: identifier.flatMap(Self.bytes)) }
+
+  private static func bytes(of text: String) -> [UInt8]? {
+    if text == "none" { return [] }
+    if text.utf8.starts(with: textPrefix.utf8) { return Array(text.utf8.dropFirst(textPrefix.utf8.count)) }
+    return text.isEmpty ? nil : Hex.decode(text) ?? (try? KeyIdentifier.decode(text))?.bytes
+  }
+
+  /// What may help after a server has rejected the channel.
+  ///
+  /// - Parameter offers: the channels that the server has opened by itself.
+  static func hint(offers: [RPCChannel]) -> String {
+    guard !offers.isEmpty else {
+      return "--channel and --channel-id name another channel; a server may also open it only for an --identity that "
+        + "it knows, or take no calls at all"
+    }
+    return "the server offers " + offers.map { "`\(arguments(for: $0))`" }.joined(separator: " and ")
+  }
+
+  private static func arguments(for channel: RPCChannel) -> String {
+    let bytes = channel.identifier ?? []
+    let identifier =
+      bytes.isEmpty
+      ? "none"
+      : bytes.allSatisfy { (0x20..<0x7f).contains($0) }
+        ? SafeText.word(textPrefix + String(decoding: bytes, as: UTF8.self)) : Hex.encode(bytes)
+    return (channel.name == RPCChannel().name ? "" : "--channel \(SafeText.word(channel.name)) ")
+      + "--channel-id \(identifier)"
+  }
+}
