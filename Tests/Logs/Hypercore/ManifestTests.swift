@@ -45,7 +45,13 @@ import Testing
     for row in rows {
       let name = try row.text("name")
       let bytes = try row.hex("input")
-      if let expected = row.optional("error")?.string {
+      if name == "version 3" {
+        // Hypercore refused it when the vector was recorded, and accepts it since 11.37.
+        #expect(try Manifest(decoding: bytes).encoded() == bytes)
+        let newer: [UInt8] = [4] + bytes.dropFirst()
+        let error = #expect(throws: DecodingError.self) { try Manifest(decoding: newer) }
+        #expect(error?.description == "Unknown manifest version: 4")
+      } else if let expected = row.optional("error")?.string {
         let error = #expect(throws: DecodingError.self, "\(name)") { try Manifest(decoding: bytes) }
         #expect(error?.description.hasPrefix(expected) == true, "\(name)")
       } else {
@@ -82,7 +88,7 @@ import Testing
       { $0.hash = "sha256" }, { $0.signers = [.init(publicKey: nil)] },
       { $0.signers = [.init(publicKey: key, signature: "rsa")] },
       { $0.prologue = .init(hash: [1], length: 0) }, { $0.prologue = .init(hash: key, length: -1) },
-      { $0.version = 3 }, { $0.signers = [.init(publicKey: [1])] },
+      { $0.version = 4 }, { $0.signers = [.init(publicKey: [1])] },
       { $0.signers = [.init(publicKey: key, namespace: [1])] },
     ]
     var refusals: [ManifestError] = []

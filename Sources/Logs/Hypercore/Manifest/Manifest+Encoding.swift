@@ -8,6 +8,14 @@ extension Manifest: CompactEncodable, CompactDecodable {
     static let userData: UInt64 = 8
   }
 
+  package static let newestVersion: UInt64 = 3
+  private static let versionName = "manifest version"
+
+  /// The version of a manifest that is too new to be read; nil when decoding failed for another reason.
+  package static func unknownVersion(_ error: DecodingError) -> UInt64? {
+    if case .unknown(versionName, let version) = error { version } else { nil }
+  }
+
   private var flags: UInt64 {
     (allowPatch ? Flag.allowPatch : 0) | (prologue == nil ? 0 : Flag.prologue) | (linked == nil ? 0 : Flag.linked)
       | (userData == nil ? 0 : Flag.userData)
@@ -44,7 +52,7 @@ extension Manifest: CompactEncodable, CompactDecodable {
 
   public init(from reader: inout Reader) throws(DecodingError) {
     let version = try reader.uint()
-    guard version <= 2 else { throw .unknown(what: "version", value: version) }
+    guard version <= Self.newestVersion else { throw .unknown(what: Self.versionName, value: version) }
     if version == 0 { self = try Self.legacy(from: &reader) } else { self = try Self.current(version, from: &reader) }
   }
 

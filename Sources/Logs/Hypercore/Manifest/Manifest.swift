@@ -3,7 +3,7 @@ internal import HypercoreCrypto
 
 /// Lists the signers of a log and the part of it that is fixed in advance. The hash of the manifest is the core key.
 ///
-/// Versions 1 and 2 are encoded as
+/// Versions 1 to 3 are encoded as
 ///
 /// ```
 /// uint version ‖ uint flags ‖ uint hash (0, BLAKE2b) ‖ uint quorum ‖ array(signer)
@@ -50,7 +50,7 @@ public struct Manifest: Hashable, Sendable {
     }
   }
 
-  /// Format version: 0, 1 or 2.
+  /// Format version: 0 to 3. Version 3 differs from 2 only in its number.
   public var version: UInt64
   /// Whether signers may have signed longer logs than the committed one.
   public var allowPatch: Bool
@@ -60,9 +60,9 @@ public struct Manifest: Hashable, Sendable {
   public var signers: [Signer]
   /// The fixed start of the log, if any.
   public var prologue: Prologue?
-  /// Keys of related cores (version 2).
+  /// Keys of related cores (from version 2).
   public var linked: [Fixed32]?
-  /// Free bytes (version 2).
+  /// Free bytes (from version 2).
   public var userData: [UInt8]?
 
   /// Creates a manifest without checking it. Check values from users with ``ManifestInput`` first.

@@ -62,7 +62,7 @@ extension Manifest {
     }
     let linked = input.linked.flatMap { $0.isEmpty ? nil : $0 }
     version = input.version ?? (linked != nil || input.userData != nil ? 2 : 1)
-    guard version <= 2 else { throw .unknownVersion(version) }
+    guard version <= Self.newestVersion else { throw .unknownVersion(version) }
     allowPatch = input.allowPatch
     quorum = input.quorum.map { UInt64($0) } ?? (count == 0 ? 0 : count / 2 + 1)
     signers = []

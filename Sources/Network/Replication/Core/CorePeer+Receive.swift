@@ -13,7 +13,8 @@ extension CorePeer {
     do {
       try receive(type, payload)
     } catch let error as DecodingError {
-      throw .decoding(error)
+      guard let version = Manifest.unknownVersion(error) else { throw .decoding(error) }
+      receiveNewerManifest(version, payload)
     } catch let error as ProtomuxError {
       throw error
     } catch {
@@ -217,6 +218,17 @@ extension CorePeer {
     guard entry.isAnswered(by: proof) else { return receiveMismatch(message.request, entry) }
     requests.remove(message.request)
     replicator.gather(proof, entry, from: self)
+  }
+
+  /// Stops asking the peer for a log whose manifest cannot be read. The other logs of the connection go on.
+  private func receiveNewerManifest(_ version: UInt64, _ payload: ArraySlice<UInt8>) {
+    pause =
+      pause
+      ?? .invalidData(
+        "its manifest has version \(version), and this release reads only versions up to \(Manifest.newestVersion)")
+    var reader = Reader(payload.span.bytes)
+    guard (try? reader.uint()) != nil, let id = try? reader.uint(), let entry = requests.entry(id) else { return }
+    receiveMismatch(id, entry)
   }
 
   func receiveMismatch(_ id: UInt64, _ entry: RequestTable.Entry) {
