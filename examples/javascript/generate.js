@@ -10,7 +10,11 @@ const Hyperdispatch = require('hyperdispatch')
 const folder = (name) => path.join(__dirname, 'spec', name)
 const schema = folder('hyperschema')
 
-Hyperschema.toDisk(Hyperschema.from(schema))
+const types = Hyperschema.from(schema)
+if (types.toCode().includes('bitarray')) {
+  throw new Error('This release of hyperschema would misread the stored lists of bool: install hyperschema@1.22')
+}
+Hyperschema.toDisk(types)
 HyperDB.toDisk(HyperDB.from(schema, folder('hyperdb'), { offset: 0 }))
 // Without the offset that is stored, the builder refuses files that are there.
 Hyperdispatch.toDisk(Hyperdispatch.from(schema, folder('hyperdispatch'), { offset: 0 }))

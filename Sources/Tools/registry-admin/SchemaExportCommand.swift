@@ -27,7 +27,7 @@ struct SchemaExportCommand: ParsableCommand {
   @Flag(help: "Print stable JSON, one object per line.")
   var json = false
 
-  /// The releases that were run beside our nodes.
+  /// The releases that were run beside our nodes. Hyperschema must stay below 1.23, which changed lists of bool.
   private static let modules: JSON = [
     "@hyperswarm/secret-stream": "^6.9.1", "autobase": "7.28.1", "b4a": "^1.8.1", "compact-encoding": "^3.2.0",
     "corestore": "^7.11.1", "hypercore-crypto": "^3.6.0", "hypercore-id-encoding": "^1.3.0", "hyperdb": "~6.8.0",

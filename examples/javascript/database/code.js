@@ -5,6 +5,7 @@ const fs = require('fs')
 const os = require('os')
 const path = require('path')
 const vm = require('vm')
+const c = require('compact-encoding')
 const Builder = require('hyperdb/builder')
 const Types = require('./fields')
 const { primitives, storable } = require('./limits')
@@ -28,7 +29,7 @@ const { primitives, storable } = require('./limits')
  * @param {object} database the content of db.json
  * @returns {Code}
  */
-module.exports = function generate (schema, database) {
+function generate (schema, database) {
   requireOnlyData([schema, database])
   const types = new Types(schema, database)
   const { schema: plain, codecs } = types.forBuilder()
@@ -71,3 +72,24 @@ function requireOnlyData (value, member = '') {
   if (typeof value !== 'object') return
   for (const [name, item] of Object.entries(value)) requireOnlyData(item, Array.isArray(value) ? '' : name)
 }
+
+/**
+ * Some releases of Hyperschema write lists of bool in another way, or misread uint1 to uint7. With one of them, this
+ * node would sign another view than the others. Any later definition may have such types, so it must not even start.
+ */
+function requireSameEncoding () {
+  const fields = [{ name: 'small', type: 'uint2', version: 1 }, { name: 'list', type: '@test/list', version: 1 }]
+  const schema = [
+    { name: 'list', namespace: 'test', array: true, type: 'bool' },
+    { name: 'sample', namespace: 'test', fields }
+  ]
+  const sample = generate({ version: 1, schema }, { version: 1, offset: 0, schema: [] }).encoding('@test/sample')
+  const value = { small: 2, list: [true, false, true] }
+  const bytes = c.encode(sample, value)
+  if (bytes.join() === '6,3,1,0,1' && JSON.stringify(c.decode(sample, bytes)) === JSON.stringify(value)) return
+  throw new Error('This release of hyperschema encodes records unlike the other members: install hyperschema@1.22')
+}
+
+requireSameEncoding()
+
+module.exports = generate

@@ -63,6 +63,8 @@ const primitives = {
       return c.decode(content, state.buffer.subarray(start, state.start))
     }
   }),
+  // Hyperschema 1.23 began to write lists of bool as bits. In a database, they keep a byte for each item.
+  bitarray: c.array(c.bool),
   json: leaf({ ...c.json, decode: (state) => parseJSON(c.uint8array.decode(state)) }),
   lexint: limited(startingBelow(0xff, c.uint8, c.lexint), (number) => number < 2 ** 32),
   bigint: startingBelow(maximumWords + 1, c.uint, c.bigint),
