@@ -247,6 +247,7 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
+    library("Tools/Shared/SchemaToolKit", ["JSON", "Hyperschema", "ToolKit", argumentParser]),
     library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser]),
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
     library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
@@ -274,14 +275,14 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
-        "ModelToolKit", "NodeToolKit", "Backups",
+        "ModelToolKit", "NodeToolKit", "Backups", "SchemaToolKit",
       ]),
     tool(
       "ab-linearize",
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
         "HypercoreArchive", "GraphDrawing", "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "ApplyProgram",
-        "NodeToolKit",
+        "NodeToolKit", "SchemaToolKit",
       ]),
     tool(
       "hdb-view",
@@ -289,7 +290,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "Conflicts", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram", "ViewToolKit", "Models", "Tables", "CSQLite", "CStrictSQL",
+        "ApplyProgram", "ViewToolKit", "Models", "Tables", "CSQLite", "CStrictSQL", "SchemaToolKit",
       ]),
     tool(
       "rpc-serve",
@@ -302,7 +303,8 @@ let package = Package(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", "Tables", deque,
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", "Tables", "SchemaToolKit",
+        deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.

@@ -40,7 +40,7 @@ public struct Dispatch: Sendable {
     var routes: [Route] = []
     for operation in definition.operations {
       guard let encoding = try? schema.encoding(operation.requestType) else {
-        throw DispatchError("Invalid request type")
+        throw DispatchError(schema.refusal(of: operation.requestType)?.description ?? "Invalid request type")
       }
       routes.append(Route(id: operation.id, name: operation.name, encoding: encoding))
     }

@@ -20,6 +20,10 @@ public struct Dialect: Sendable, Hashable {
   var hasFixedFlags: Bool { hyperschema >= 19 }
   /// Whether `buffer` encodes null as an empty buffer and decodes an empty buffer as null.
   var hasNullableBuffers: Bool { compactEncoding < 3 }
+  /// Whether a field that is a list of `bool` has a bit for each item, instead of only a flag.
+  package var packsBoolFields: Bool { hyperschema >= 23 }
+  /// Whether `fixed8`, `fixed16` and `fixed24` exist.
+  var hasShortFixedTypes: Bool { hyperschema >= 24 }
   /// Whether the builder checks `inline` and `flagsPosition`.
   var checksLayout: Bool { hyperschema >= 19 }
   var refusesRecordFields: Bool { hyperschema >= 20 }

@@ -16,11 +16,12 @@
 /// | `array: true` | list of `type` | `type` |
 /// | `record: true` | object of `value`s | `key`, `value` |
 /// | `external` | made by code that is not in the file | |
-/// | `versions` | one of several structs | `[{type, map, version}…]` |
+/// | `versions` | one of several structs | `[{type, map, version}…]`, `framed` |
 /// | otherwise | struct | `compact`, `flagsPosition`, `fields` |
 ///
-/// A field is `{name, required, array, record, inline, type, version}`. Members that were not given are omitted. `type`
-/// is a primitive of ``CompactEncoding`` or the full name of a type.
+/// A field is `{name, required, array, record, inline, constant, type, version}`. Members that were not given are
+/// omitted. `type` is a primitive of ``CompactEncoding``, the full name of a type, or since release 1.24 `fixed8`,
+/// `fixed16` or `fixed24`: that many bytes.
 ///
 /// ## The bytes of a struct
 ///
@@ -34,6 +35,9 @@
 /// * A **required** field is always written.
 /// * `bool` is only its flag bit. `uint1` … `uint7` are only flag bits, too: the low k bits of the value, at the
 ///   field's position.
+/// * A field with a **constant** has no bytes and no flag. A reader returns the constant.
+/// * A field that is a list of `bool` is, since release 1.23, its length as a `uint` and then a bit for each item,
+///   lowest bit first. Before, it is only a flag, as if it were no list.
 /// * The flags are a `uint`. In a compact struct, since release 1.19 of hyperschema, they have a fixed width: the
 ///   fewest bytes, at least one, that hold all bits.
 /// * A struct inside another type is **framed**: its length in bytes precedes it, whether the field is required or not.
@@ -43,6 +47,7 @@
 ///   own presence bit if the field is optional. Its other fields follow without flags of their own.
 /// * An enum is a `uint`: the index of the key plus `offset`.
 /// * A versioned value is a `uint` version, followed by the first listed struct whose version is that one or higher.
+///   The layout of one that is `framed` (release 1.25) is not known, so it has no encoding unless its structs are compact.
 ///
 /// A reader stops after the last field it knows and ignores the rest of the frame. It always reads the flags when the
 /// first optional field has the same version as every field before it. Otherwise all optional fields were added later,

@@ -16,6 +16,7 @@ public final class Schema: Sendable {
   let names: [ExactText: Int]
   package let types: TypeTable
   package let options: SchemaOptions
+  private let framedTypes: FramedTypes
 
   /// Compiles a schema.
   ///
@@ -41,6 +42,7 @@ public final class Schema: Sendable {
     nodes = compiler.nodes
     names = compiler.names
     types = compiler.types
+    framedTypes = FramedTypes(definition.types, compiler.types)
   }
 
   /// Compiles the schema of a parsed file.
@@ -53,9 +55,13 @@ public final class Schema: Sendable {
   /// Compiles a file for a program that lacks the application's maps: values of older versions stay as they were written.
   ///
   /// - Parameter warn: called with a text for people when a map is first skipped.
-  package convenience init(withoutMaps json: JSON, warn: @escaping @Sendable (String) -> Void) throws(SchemaError) {
+  package convenience init(
+    withoutMaps json: JSON, dialect: Dialect = .current, packsAllBoolLists: Bool = false,
+    warn: @escaping @Sendable (String) -> Void
+  ) throws(SchemaError) {
     let definition = try SchemaDefinition(json)
     var options = SchemaOptions()
+    options.packsAllBoolLists = packsAllBoolLists
     for type in definition.types {
       guard case .versioned(let versions) = type.kind else { continue }
       for name in versions.compactMap(\.map.string) {
@@ -69,7 +75,7 @@ public final class Schema: Sendable {
         }
       }
     }
-    try self.init(definition, options: options)
+    try self.init(definition, dialect: dialect, options: options)
   }
 
   /// The version of the schema.
@@ -85,6 +91,9 @@ public struct SchemaOptions: Sendable {
   /// Fields without a default value: their names by the full name of their struct. They are decoded as undefined when
   /// they were not written.
   public var withoutDefault: [String: Set<String>]
+  /// Whether a named list of `bool`, and a list of an alias of it, have bits like a field that is a list of `bool`.
+  /// No published source says so; only generated code can.
+  package var packsAllBoolLists = false
 
   /// Makes options, by default empty.
   public init(
@@ -115,7 +124,8 @@ extension Schema {
   /// - Parameters:
   ///   - name: the full name.
   ///   - version: the schema version to read and write; by default the schema's own.
-  /// - Throws: ``SchemaError`` "Encoder not found" for an unknown name.
+  /// - Throws: ``SchemaError`` "Encoder not found" for an unknown name, and another for one that needs a framed
+  ///   versioned type.
   public func encoding(_ name: String, version: Int? = nil) throws(SchemaError) -> Encoding {
     Encoding(schema: self, root: .node(try node(name)), version: version ?? self.version)
   }
@@ -175,9 +185,17 @@ extension Schema {
   }
 
   private func node(_ name: String) throws(SchemaError) -> Node {
+    if let refusal = refusal(of: name) { throw refusal }
     if let index = names[name] { return nodes[index] }
-    guard let primitive = Primitive(schemaName: name) else { throw SchemaError("Encoder not found \(name)") }
-    return .primitive(primitive.adapted(to: dialect))
+    guard let node = Node(builtIn: name, dialect) else { throw SchemaError("Encoder not found \(name)") }
+    return node
+  }
+
+  /// Why a type that the schema has cannot be encoded; nil when it can.
+  package func refusal(of name: String) -> SchemaError? {
+    guard let framed = framedTypes[name] else { return nil }
+    let subject = framed.isExactly(name) ? name : "\(name) contains \(framed), which"
+    return SchemaError("\(subject) is a framed versioned type of hyperschema 1.25, and these are not supported")
   }
 }
 
@@ -197,6 +215,16 @@ extension Primitive {
 
   func adapted(to dialect: Dialect) -> Primitive {
     self == .buffer && dialect.hasNullableBuffers ? .optionalBuffer : self
+  }
+}
+
+/// The number of bytes of `fixed8`, `fixed16` and `fixed24`; nil for every other type.
+package func shortFixedSize(ofType name: String) -> Int? {
+  switch name {
+  case "fixed8": 8
+  case "fixed16": 16
+  case "fixed24": 24
+  default: nil
   }
 }
 

@@ -69,7 +69,7 @@ package struct SchemaTypes: Sendable {
       .ip,
       .ipv4, .ipv6, .biguint64, .bigint64, .biguint, .bigint:
       return true
-    default: return false
+    default: return shortFixedSize(ofType: type) != nil
     }
   }
 
@@ -142,6 +142,10 @@ package struct SchemaTypes: Sendable {
   }
 
   private func value(_ json: JSON, of field: FieldDefinition, _ isStrict: Bool) throws(FormError) -> Value {
+    if let constant = field.constant {
+      guard json == constant else { throw FormError("it is always \(constant), found \(json)") }
+      return Value(constant)
+    }
     if field.array == true { return try array(json, field.type, isStrict) }
     return try field.record == true ? record(json, field.type, isStrict) : value(json, field.type, isStrict: isStrict)
   }
@@ -197,7 +201,7 @@ package struct SchemaTypes: Sendable {
   }
 
   private func primitive(_ json: JSON, _ type: String, _ primitive: Primitive?) throws(FormError) -> Value {
-    switch primitive {
+    switch primitive ?? shortFixedSize(ofType: type).map({ _ in Primitive.raw }) {
     case .none?: return .null
     case .fixed32:
       guard let key = json.string.flatMap({ try? KeyIdentifier.decode($0) }) else {
@@ -290,6 +294,10 @@ package struct SchemaTypes: Sendable {
       for field in structure.fields {
         let member = value[field.name]
         guard !member.isAbsent else { continue }
+        if let constant = field.constant {
+          object[field.name] = constant
+          continue
+        }
         object[field.name] =
           field.array == true
           ? try array(member, field.type, keyText)

@@ -1,5 +1,6 @@
 import CompactEncoding
 import Hyperschema
+import JSON
 
 /// What ``SchemaTypes`` looks up once for a struct, instead of for each field of each record.
 struct StructForm: Sendable {
@@ -14,7 +15,8 @@ struct StructForm: Sendable {
     guard Set(exactly: fields.map(\.name)).count == fields.count else { return nil }
     layout = Record.Layout(fields.map(\.name))
     primitives = fields.map {
-      $0.array == true || $0.record == true || isDefined($0.type) ? nil : Primitive(rawValue: $0.type)
+      $0.array == true || $0.record == true || $0.constant != .none || isDefined($0.type)
+        ? nil : Primitive(rawValue: $0.type)
     }
   }
 }

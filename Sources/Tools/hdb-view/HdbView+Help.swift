@@ -81,7 +81,7 @@ extension HdbView: ToolHelp {
     case "watch":
       [
         "Output": "--json --hex",
-        "Store and view": "--store --at --consistency --view --spec --encryption-key --view-name --sync",
+        "Store and view": "--store --at --consistency --view --spec --hyperschema --encryption-key --view-name --sync",
         "Reading from other nodes": "--peer --base --system --dht --identity",
       ]
     default:
@@ -90,7 +90,7 @@ extension HdbView: ToolHelp {
         "Output": "--csv --exact --json --hex",
         "Key ranges": "--gt --gte --lt --lte",
         "Filters for the registry": "--type --owner --drive-key",
-        "Store and view": "--store --at --consistency --view --spec --encryption-key --view-name --sync",
+        "Store and view": "--store --at --consistency --view --spec --hyperschema --encryption-key --view-name --sync",
         "Reading from other nodes": "--peer --base --system --dht --identity --timeout --verbose",
       ]
     }

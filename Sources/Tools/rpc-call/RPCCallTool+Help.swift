@@ -20,7 +20,7 @@ extension RPCCallTool: ToolHelp {
       "Safe writes": "--if-absent --if-unchanged --once --idempotency-key --return",
       "Output": "--csv --exact --json --hex",
       "Connecting": "--ping --make-identity --retries --base --system --dht --channel --channel-id",
-      "Methods with their own encoding": "--raw --binary --schema --request --response",
+      "Methods with their own encoding": "--raw --binary --schema --hyperschema --request --response",
     ]
   }
 }

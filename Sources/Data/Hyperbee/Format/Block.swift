@@ -25,9 +25,11 @@ struct Block {
         }
       }
     } catch {
-      throw .invalidBlock(sequence: sequence, reason: "malformed node")
+      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "malformed node")
     }
-    guard let index, let key else { throw .invalidBlock(sequence: sequence, reason: "index or key is missing") }
+    guard let index, let key else {
+      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "index or key is missing")
+    }
     self.index = index
     keyRange = key
     valueRange = value

@@ -65,9 +65,9 @@ public struct Header: Sendable, Hashable {
         }
       }
     } catch {
-      throw .invalidBlock(sequence: 0, reason: "malformed header")
+      throw Hyperbee2.refusal(of: bytes, at: 0, otherwise: "malformed header")
     }
-    guard let found else { throw .invalidBlock(sequence: 0, reason: "the header names no protocol") }
+    guard let found else { throw Hyperbee2.refusal(of: bytes, at: 0, otherwise: "the header names no protocol") }
     name = found
   }
 }

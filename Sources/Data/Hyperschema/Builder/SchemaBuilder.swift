@@ -55,6 +55,11 @@ public struct SchemaBuilder {
     let name = description["name"]?.string ?? "undefined"
     let fullName = TypeDefinition.fullName(name, in: namespace)
     let previous = indexes[fullName].map { definition.types[$0].kind }
+    // The type would lose these members, and with them its layout.
+    let hasConstant = description["fields"]?.array?.contains { $0["constant"] != .none } == true
+    guard !hasConstant, description["framed"] != true,
+      indexes[fullName].map({ definition.types[$0].hasNewerLayout }) != true
+    else { throw SchemaError("\(fullName): constants and framed versioned types cannot be built") }
     let kind: TypeDefinition.Kind
     if let target = description["alias"]?.truthy {
       kind = try alias(target, fullName, previous)

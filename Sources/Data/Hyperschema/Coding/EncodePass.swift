@@ -57,6 +57,8 @@ struct EncodePass {
     case .nullable(let primitive):
       writer.uint8(value.isAbsent ? 0 : 1)
       if !value.isAbsent { try primitive.write(value, into: &writer) }
+    case .constant: break
+    case .packedBools: try packedBools(value, into: &writer)
     case .structure(let index, framed: false): try structure(schema.structs[index], value, into: &writer)
     case .structure(let index, framed: true): try framed(schema.structs[index], value, into: &writer)
     case .enumeration(let index): writer.uint(try schema.enums[index].number(value))
@@ -78,6 +80,14 @@ struct EncodePass {
     case .versioned(let index): try versioned(schema.versioned[index], [:], value, into: &writer)
     case .external(let codec): try codec.write(value, into: &writer)
     }
+  }
+
+  private func packedBools(_ value: Value, into writer: inout Writer) throws(EncodingError) {
+    guard case .array(let items) = value else { throw .typeMismatch(expected: "an array", found: value.kind) }
+    var bytes = [UInt8](repeating: 0, count: (items.count + 7) / 8)
+    for i in items.indices where items[i].isTruthy { bytes[i / 8] |= 1 << UInt8(i % 8) }
+    writer.uint(UInt64(items.count))
+    writer.raw(bytes)
   }
 
   private mutating func framed(

@@ -13,6 +13,11 @@ struct ReadPass {
       case 1: return try primitive.decode(from: &reader)
       default: throw .invalid("A value is neither present nor missing")
       }
+    case .constant(let value): return value
+    case .packedBools:
+      let count = Int(try reader.uint())
+      let bytes = try reader.raw(count: (count + 7) / 8)
+      return .array((0..<count).map { Value.bool((bytes[$0 / 8] >> UInt8($0 % 8)) & 1 == 1) })
     case .structure(let index, framed: false):
       return try structure(schema.structs[index], from: &reader, depth: depth)
     case .structure(let index, framed: true):
@@ -123,8 +128,8 @@ extension Schema {
   func minimumSize(_ node: Node) -> Int {
     switch node {
     case .primitive(let primitive): primitive.minimumSize
-    case .nullable: 0
-    case .structure(_, framed: true), .enumeration, .array, .record, .versioned: 1
+    case .nullable, .constant: 0
+    case .structure(_, framed: true), .enumeration, .array, .packedBools, .record, .versioned: 1
     case .structure(let index, framed: false):
       structs[index].fields.reduce(0) { sum, field in
         guard case .always = field.presence, case .primitive(let primitive) = field.node else { return sum }

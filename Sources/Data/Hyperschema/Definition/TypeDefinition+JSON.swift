@@ -7,6 +7,7 @@ extension TypeDefinition {
     let fullName = Self.fullName(name, in: namespace)
     do {
       self.init(name: name, namespace: namespace, kind: try Kind(json))
+      if case .versioned = kind { isFramed = try json.flag("framed") }
     } catch {
       throw .malformed("\(fullName): \(error.description)")
     }
@@ -33,6 +34,7 @@ extension TypeDefinition {
       object["value"] = .string(value)
     case .external(let name): object["external"] = name
     case .versioned(let versions):
+      object["framed"] = isFramed.map { .bool($0) }
       object["versions"] = .array(
         versions.map { ["type": .string($0.type), "map": $0.map, "version": .integer(Int64($0.version))] })
     case .structure(let definition):
@@ -102,8 +104,16 @@ extension FieldDefinition {
     self.init(
       name: try json.text("name"), required: try json.flag("required"), array: try json.flag("array"),
       record: try json.flag("record"), inline: try json.flag("inline"), type: try json.text("type"),
-      version: try json.version())
+      // A constant does not raise the version of the schema, so it may lack one.
+      version: try json["constant"] == .none ? json.version() : json.small("version") ?? 1)
     takeMark()
+    guard let value = json["constant"] else { return }
+    guard value.isNull || value.bool != nil || value.integer != nil || value.string != nil,
+      ![required, array, record, inline].contains(true)
+    else {
+      throw SchemaError("the constant \(name) must be one optional boolean, integer, text or null")
+    }
+    constant = .some(value)
   }
 
   var json: JSON {
@@ -112,6 +122,7 @@ extension FieldDefinition {
     object["array"] = array.map { .bool($0) }
     object["record"] = record.map { .bool($0) }
     object["inline"] = inline.map { .bool($0) }
+    object["constant"] = constant
     object["type"] = .string(typeText)
     object["version"] = .integer(Int64(version))
     return .object(object)

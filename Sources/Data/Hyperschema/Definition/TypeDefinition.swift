@@ -8,6 +8,8 @@ public struct TypeDefinition: Sendable, Hashable {
   public var namespace: String?
   /// The kind of the type, with its definition.
   public var kind: Kind
+  /// Whether the structs of a versioned type have frames. Files have this member since release 1.25.
+  package var isFramed: Bool?
 
   public init(name: String, namespace: String?, kind: Kind) {
     self.name = name
@@ -98,9 +100,11 @@ public struct FieldDefinition: Sendable, Hashable {
   /// Whether a byte before the value, instead of a flag, says that there is one. So 0, false and "" stay apart from none. Files
   /// have `?` after the type, which the reference refuses.
   package var isNullable = false
+  /// The value that a reader returns for a field that is never written. It may be null.
+  package var constant: JSON?
 
   /// Whether it takes a place among the flags of its struct.
-  package var hasFlag: Bool { required != true && !isNullable }
+  package var hasFlag: Bool { required != true && !isNullable && constant == .none }
   package var typeText: String { type + (isNullable ? "?" : "") }
 
   mutating func takeMark() {

@@ -5,6 +5,10 @@ enum Node: Sendable {
   case primitive(Primitive)
   /// The byte 0, or 1 and a value. Records from before the field was added end without it.
   case nullable(Primitive)
+  /// A value without bytes.
+  case constant(Value)
+  /// A list of `bool`: its length, then a bit for each item.
+  case packedBools
   /// The struct at an index, with or without a frame.
   case structure(Int, framed: Bool)
   /// The enum at an index.
@@ -15,8 +19,21 @@ enum Node: Sendable {
   case record(key: Int, value: Int)
   /// The versioned type at an index.
   case versioned(Int)
-  /// A type with a codec from the application.
+  /// A type with a codec from the application, or bytes of a length that no primitive has.
   case external(Codec)
+}
+
+extension Node {
+  /// Nil unless the name is that of a built-in type.
+  init?(builtIn name: String, _ dialect: Dialect) {
+    if let primitive = Primitive(schemaName: name) {
+      self = .primitive(primitive.adapted(to: dialect))
+    } else if dialect.hasShortFixedTypes, let count = shortFixedSize(ofType: name) {
+      self = .external(.fixed(count))
+    } else {
+      return nil
+    }
+  }
 }
 
 struct EnumPlan: Sendable {

@@ -1,4 +1,5 @@
 import CompactEncoding
+import JSON
 
 extension SchemaCompiler {
   /// Computes the layout of a struct, after the layouts of its inline structs.
@@ -20,7 +21,7 @@ extension SchemaCompiler {
     guard bits <= 53 else { throw SchemaError("Struct \(name): \(bits) flags are more than 53") }
     let first = structure.fields.firstIndex(where: \.hasFlag)
     let always = first.map { i in
-      structure.fields[..<i].allSatisfy { $0.version == structure.fields[i].version }
+      structure.fields[..<i].allSatisfy { $0.constant != .none || $0.version == structure.fields[i].version }
     }
     let fixed = structure.compact && dialect.hasFixedFlags
     let plan = StructPlan(
@@ -36,6 +37,11 @@ extension SchemaCompiler {
   ) throws(SchemaError) -> FieldPlan {
     if field.record == true, dialect.refusesRecordFields {
       throw SchemaError("Record not supported as field. Use @example/my-record")
+    }
+    if let constant = field.constant {
+      return FieldPlan(
+        node: .constant(Value(constant)), presence: .always, isRequired: true, isInline: false, version: 1,
+        absent: .null)
     }
     let isArray = field.array == true
     let noDefault = options.withoutDefault[name]?.containsExactly(field.name) == true
@@ -55,10 +61,11 @@ extension SchemaCompiler {
         node: .nullable(primitive), presence: .always, isRequired: true, isInline: false, version: field.version,
         absent: .null)
     }
-    let isFlag = if case .primitive(.bool) = nodes[index] { true } else { false }
-    // An array of booleans is a single flag, too: the reference implementation checks the type before `array`.
+    let isBool = if case .primitive(.bool) = nodes[index] { true } else { false }
+    // Before release 1.23, a list of booleans is a single flag, too: the generator checks the type before `array`.
+    let isFlag = isBool && !(isArray && dialect.packsBoolFields)
     if isArray, !isFlag {
-      nodes.append(.array(index))
+      nodes.append(isBool && (field.type == "bool" || options.packsAllBoolLists) ? .packedBools : .array(index))
       index = nodes.count - 1
     }
     let node = nodes[index]
@@ -82,7 +89,7 @@ extension SchemaCompiler {
     _ field: FieldDefinition, _ node: Node, of name: String, _ bits: inout Int, visiting: Set<ExactText>
   ) throws(SchemaError) -> FieldPlan {
     switch node {
-    case .array: throw SchemaError("Arrays cannot be inlined")
+    case .array, .packedBools: throw SchemaError("Arrays cannot be inlined")
     case .record: throw SchemaError("Records cannot be inlined")
     default: break
     }

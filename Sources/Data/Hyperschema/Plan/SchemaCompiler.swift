@@ -96,16 +96,16 @@ struct SchemaCompiler {
     defer { depth -= 1 }
     if bitWidth(ofType: name) != nil { throw SchemaError("\(name) can only be a field of a struct: \(context)") }
     guard let type = types[name] else {
-      guard let primitive = Primitive(schemaName: name) else {
+      guard let node = Node(builtIn: name, dialect) else {
         throw SchemaError("Cannot resolve field type \(name) in \(context)")
       }
-      nodes.append(.primitive(primitive.adapted(to: dialect)))
+      nodes.append(node)
       names[name] = nodes.count - 1
       return nodes.count - 1
     }
     if case .alias(let target, _) = type.kind {
       guard !visiting.contains(name) else { throw .malformed("alias \(name) refers to itself") }
-      guard types[target] != nil || Primitive(schemaName: target) != nil else {
+      guard types[target] != nil || Node(builtIn: target, dialect) != nil else {
         throw SchemaError("Cannot resolve alias target \(target) in \(type.name)")
       }
       let index = try node(named: target, visiting: visiting.union([ExactText(name)]), context: type.name)
@@ -130,7 +130,9 @@ struct SchemaCompiler {
       enums.append(EnumPlan(keys))
       return .enumeration(enums.count - 1)
     case .array(let element):
-      return .array(try node(named: element, visiting: [], context: type.name))
+      let index = try node(named: element, visiting: [], context: type.name)
+      if options.packsAllBoolLists, case .primitive(.bool) = nodes[index] { return .packedBools }
+      return .array(index)
     case .record(let key, let value):
       let key = try node(named: key, visiting: [], context: type.name)
       return .record(key: key, value: try bare(value, context: type.name))

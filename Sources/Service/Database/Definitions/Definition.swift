@@ -70,7 +70,7 @@ package final class Definition: Sendable {
     self.version = Int(version == 0 ? json["extension"]?.integer ?? 0 : version)
     let spellings = json["spellings"]?.array ?? []
     description = Description.setting(spellings, in: json["description"] ?? .null, namespace: name)
-    let schema = try Schema(SchemaDefinition(json["schema"] ?? .null))
+    let schema = try Schema(SchemaDefinition(ignoringNewerMembers: json["schema"] ?? .null))
     let database = try DatabaseSchema(
       DatabaseDefinition(json["database"] ?? .null), schema: schema, sortsNumbers: json["format"] != 1)
     let dispatch = try Dispatch(DispatchDefinition(json["dispatch"] ?? .null), schema: schema)

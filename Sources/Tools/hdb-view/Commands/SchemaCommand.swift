@@ -42,7 +42,7 @@ struct SchemaCommand: ParsableCommand {
   }
 
   private func specification() throws -> Specification {
-    if let folder = view.spec { return try Specification(directory: folder) }
+    if let folder = view.spec { return try Specification(directory: folder, view.hyperschema) }
     let opened: OpenView
     do { opened = try OpenView(location, view, peers.fetching, version) } catch let error
       as ToolError

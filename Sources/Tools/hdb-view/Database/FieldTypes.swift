@@ -77,7 +77,7 @@ struct FieldTypes {
       do { return .date(milliseconds: try json.integer ?? DateText.parse(json.string ?? json.text())) } catch {
         throw ToolError(.usage, "\(name): \(error)")
       }
-    case "fixed64", "buffer":
+    case "fixed8", "fixed16", "fixed24", "fixed64", "buffer":
       guard let bytes = json.string.flatMap({ Hex.decode($0) }) else {
         throw misfit(json.string ?? json.text(), "bytes in hex", name)
       }

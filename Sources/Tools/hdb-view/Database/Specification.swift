@@ -5,6 +5,7 @@ import Hyperschema
 import IndexEncoder
 import JSON
 import Registry
+import SchemaToolKit
 import ToolKit
 
 /// The definition of a database: its types, its collections and indexes, and optionally its operations.
@@ -51,15 +52,13 @@ struct Specification {
   }
 
   /// Reads the files in a folder. The file with the operations may be missing.
-  init(directory: String) throws {
-    let schemaFile = try Self.read(.schema, directory)
+  init(directory: String, _ hyperschema: HyperschemaOption) throws {
+    let schemaFile = try SchemaFile(in: directory, hyperschema)
     let databaseFile = try Self.read(.database, directory)
     let dispatchFile = try DefinitionFile.dispatch.existingPath(in: directory).map { _ in
       try Self.read(.dispatch, directory)
     }
-    let schema = try Self.compile(schemaFile.path) {
-      try Schema(withoutMaps: schemaFile.json, warn: { Messages.warning($0) })
-    }
+    let schema = schemaFile.schema
     let database = try Self.compile(databaseFile.path) {
       let definition = try DatabaseDefinition(databaseFile.json)
       return try DatabaseSchema(definition, schema: schema, maps: Self.maps(of: definition))

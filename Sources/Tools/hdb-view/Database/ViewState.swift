@@ -48,6 +48,9 @@ struct ViewState {
 
   private func checkFormat() throws {
     guard log.length > 0, try !Hyperbee.isHyperbee(log) else { return }
+    if Hyperbee2.wrote(try log.block(at: 0), at: 0) {
+      throw BeeError.invalidBlock(sequence: 0, reason: Hyperbee2.reason).toolError
+    }
     throw ToolError(
       .incompatible, "the log holds no database",
       hints: [

@@ -38,6 +38,7 @@ enum SQLType: String {
     case .date?: self = .date
     case .float32?, .float64?: self = .real
     case .fixed64?, .buffer?, .optionalBuffer?, .raw?: self = .blob
+    case nil where shortFixedSize(ofType: name) != nil: self = .blob
     case .biguint64?, .bigint64?, .biguint?, .bigint?: self = .any
     case .fixed32?, .string?, .utf8?, .ascii?, .hex?, .base64?, .ucs2?, .utf16le?, .ip?, .ipv4?, .ipv6?: self = .text
     default: self = FieldTypes.isNumber(name) ? .integer : .json

@@ -4,6 +4,7 @@ import HyperDB
 import Hyperdispatch
 import Hyperschema
 import JSON
+import SchemaToolKit
 import ToolKit
 
 /// The folder of the three files: they are next to each other, or each is in the subfolder of the module that reads
@@ -28,6 +29,13 @@ struct SpecificationFolder {
     }
     var specification = Specification()
     try Self.naming(path(of: .schema)) { specification.schema = try SchemaDefinition(schema) }
+    SchemaFile.warnOfUnknownMembers(schema, path: path(of: .schema))
+    if let release = specification.schema.oldestRelease {
+      throw ToolError(
+        .incompatible,
+        "\(path(of: .schema)) needs hyperschema 1.\(release), and only files of 1.22 are built and checked",
+        hint: "use the JavaScript builders for this folder")
+    }
     if let database = try content(of: .database) {
       try Self.naming(path(of: .database)) {
         let definition = try DatabaseDefinition(database)

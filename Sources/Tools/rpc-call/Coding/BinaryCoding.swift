@@ -73,6 +73,9 @@ struct BinaryCoding: MethodCoding {
     do {
       return .type(type, try types.encoding(type))
     } catch {
+      if let refusal = types.schema.refusal(of: type) {
+        throw ToolError(.incompatible, "\(refusal)", hint: "--raw sends and prints the bytes as they are")
+      }
       let known = types.schema.definition.types.map(\.fullName).joined(separator: ", ")
       throw ToolError(
         .usage, "the schema has no type \(type)", hint: known.isEmpty ? "it has no types at all" : "it has: \(known)")

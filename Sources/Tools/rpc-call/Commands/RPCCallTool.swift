@@ -5,6 +5,7 @@ import HypercoreCrypto
 import Hyperschema
 import JSON
 import RegistryCalls
+import SchemaToolKit
 import Tables
 import ToolKit
 import Transport
@@ -45,6 +46,7 @@ struct RPCCallTool: ToolCommand {
   @OptionGroup var dht: DHTOptions
   @OptionGroup var registry: BaseOptions
   @OptionGroup var identity: Identity
+  @OptionGroup var channel: ChannelOptions
 
   @Option(
     name: .customLong("make-identity"),
@@ -92,6 +94,8 @@ struct RPCCallTool: ToolCommand {
     help: ArgumentHelp("The folder whose schema.json defines the types of --request and --response.", valueName: "dir"),
     completion: .directory)
   var schema: String?
+
+  @OptionGroup var hyperschema: HyperschemaOption
 
   @Option(name: .customLong("request"), help: ArgumentHelp("The type of requests.", valueName: "type"))
   var requestType: String?
@@ -152,6 +156,7 @@ struct RPCCallTool: ToolCommand {
       throw ValidationError("a query is a single call of list-COLLECTION, and prints either CSV or JSON")
     }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
+    try hyperschema.validate(folder: schema, option: "--schema")
     if schema != nil, requestType == nil, replyType == nil {
       throw ValidationError("--schema needs --request, --response or both")
     }
@@ -228,17 +233,12 @@ struct RPCCallTool: ToolCommand {
       servers: servers, identity: keyPair ?? local?.keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
       waitsUntilSigned: guarantees.waitsUntilSigned, consistency: guarantees.consistency ?? .local, once: once,
-      isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil, isOfStore: local != nil)
+      isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil, isOfStore: local != nil,
+      channel: channel.channel)
   }
 
   private func loadSchema() throws(ToolError) -> Schema? {
     guard let schema else { return nil }
-    let path = DefinitionFile.schema.path(in: schema)
-    let json = try JSONFile.read(path)
-    do {
-      return try Schema(withoutMaps: json) { Messages.warning($0) }
-    } catch {
-      throw ToolError(.usage, "\(path): \(error)")
-    }
+    return try SchemaFile(in: schema, hyperschema, status: .usage).schema
   }
 }
