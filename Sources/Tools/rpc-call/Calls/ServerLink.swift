@@ -150,7 +150,7 @@ struct ServerLink {
     }
     if rejecting?.count == settings.servers.count {
       return ToolError(
-        .incompatible, "\(settings.method): \(RPCError.rejected.message)", hint: ChannelOptions.hint(offers: offers))
+        .temporary, "\(settings.method): \(RPCError.rejected.message)", hint: ChannelOptions.hint(offers: offers))
     }
     return ToolError(
       .temporary, "\(settings.method): \(text)", hints: [dhtFailure?.nextStep ?? nextStep].compactMap(\.self))

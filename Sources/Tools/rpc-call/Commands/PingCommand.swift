@@ -70,7 +70,7 @@ struct PingCommand {
       } catch {
         switch error.code {
         case _ where error == .rejected:
-          (report.failure, report.status) = (error.message, .incompatible)
+          (report.failure, report.status) = (error.message, .temporary)
           report.hint = ChannelOptions.hint(offers: client.offersAfterRejection ?? [])
         case .timeoutExceeded, .channelClosed, .channelDestroyed:
           report.failure = error.code == .timeoutExceeded ? "no answer in time" : "the server closed the RPC channel"
