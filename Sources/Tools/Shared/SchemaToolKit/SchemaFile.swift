@@ -43,9 +43,13 @@ package struct SchemaFile {
     let told = release ?? oldest ?? (hasBits ? 23 : hasBytes ? 22 : nil)
     let minor = told ?? Dialect.current.hyperschema
     let dialect = Dialect(hyperschema: minor, compactEncoding: minor < 21 ? 2 : 3)
+    if let release, let least = oldest ?? (hasBits ? 23 : nil), release < least {
+      Messages.warning(
+        "\(path) needs hyperschema 1.\(least) or newer, so values may be wrong with --hyperschema 1.\(release)")
+    }
     if told == nil, let list = (lists.fields + lists.others).first {
       Messages.warning(
-        "\(path): \(list) is a list of bool, and is taken as hyperschema 1.22 encodes it; 1.23 changed that")
+        "\(path): \(list) is a list of bool, and is taken as hyperschema 1.22 encodes it; later releases differ")
       Messages.hint("name the release with --hyperschema, or put the generated index.js beside schema.json")
     } else if dialect.packsBoolFields, !hasBits, !hasBytes, let list = lists.others.first {
       Messages.warning("\(path): \(list) is taken to have a byte for each bool, but its release may write bits")

@@ -21,7 +21,12 @@ struct IndexerSearch {
   let systemKeys: SystemKeys
 
   func find() throws -> KnownIndexers {
-    if let start = logs.start { return try epochs(MemberBase(start)) }
+    if let start = logs.start {
+      let members = try MemberBase(start)
+      members.isForeign = try logs.verdict() == .foreign
+      let found = try epochs(members)
+      return members.hasOtherRule ? .unknown(missing: []) : found
+    }
     guard let bootstrap = try bootstrap else { return .unknown(missing: []) }
     if systemKeys.all.count == 1 { return .known([IndexerEpoch(indexers: [bootstrap])]) }
     // The copy may lack blocks.

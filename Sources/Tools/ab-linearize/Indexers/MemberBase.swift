@@ -5,7 +5,6 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 import StoreToolKit
-import ToolKit
 
 /// The base of a database, built again in memory with only the operations that change its members. The order depends on
 /// nothing else, so it needs neither records nor programs.
@@ -15,7 +14,6 @@ final class MemberBase {
   let base: Autobase
   private let storage = MemoryBaseStorage(local: KeyPair(seed: Fixed32()))
   private let rule = Rule()
-  private var hasWarned = false
   /// A block that is missing although its log's newest one is stored. Nothing after it can be ordered.
   private(set) var hole: (key: Fixed32, index: UInt64)?
 
@@ -37,7 +35,14 @@ final class MemberBase {
   /// Whether the indexers have changed although no operation of a database says so. The founder would have written
   /// the first such operation.
   var hasOtherRule: Bool {
-    initialLength == 0 && rule.systemKeys.count(namedBy: base.key) > 1 && !rule.hasChangedMembers
+    if isForeign { return rule.systemKeys.all.count > 1 }
+    return initialLength == 0 && rule.systemKeys.count(namedBy: base.key) > 1 && !rule.hasChangedMembers
+  }
+
+  /// Whether no value counts as an operation on members, since the base is that of another program.
+  var isForeign: Bool {
+    get { rule.isForeign }
+    set { rule.isForeign = newValue }
   }
 
   /// How far a log was read.
@@ -65,19 +70,13 @@ final class MemberBase {
       try base.hintWriter(log.key)
     }
     try base.advance()
-    if rule.hasChangedMembers, !hasWarned, try logs.verdict() == .none {
-      hasWarned = true
-      Messages.warning(
-        "this base is not known to be a database, but its values are taken to add and remove writers as those of one do: "
-          + "its members may have another order")
-      Messages.hint("without --live, the system core of a whole copy tells its indexers")
-    }
   }
 
   private final class Rule: Application {
     let viewNames: [String] = []
     weak var base: Autobase?
     var systemKeys = SystemKeys()
+    var isForeign = false
     private(set) var hasChangedMembers = false
     /// The members' system cores whose indexers were replaced.
     private var replaced: Set<Fixed32> = []
@@ -85,7 +84,7 @@ final class MemberBase {
     private let view = DatabaseView(MemoryLog(), initial: .registry)
 
     func apply(_ nodes: [AppliedNode], _ host: ApplyHost) throws {
-      for node in nodes {
+      for node in nodes where !isForeign {
         if MemberOperations.contains(node.value) {
           hasChangedMembers = true
           try DatabaseRule().apply(node.value, from: nil, to: view, host: host)

@@ -71,11 +71,13 @@ final class LiveOrder {
     if isNew { (members, forks, nodes, indexedCount) = (nil, [:], [], 0) }
     // Places may have got other blocks.
     let isForked = logs.inputs.contains { forks[$0.key] ?? $0.fork != $0.fork }
-    if isForked { members = nil }
+    let isForeign = try logs.verdict() == .foreign
+    if isForked || members?.isForeign != isForeign { members = nil }
     if members == nil {
       members =
         try logs.start.map { try MemberBase($0) }
         ?? IndexerSearch(logs: logs, systemKeys: SystemKeys()).bootstrap.map { try MemberBase(bootstrap: $0) }
+      members?.isForeign = isForeign
       anchor = (members?.initialLength ?? 0, 0)
     }
     guard let members else { return nil }

@@ -17,8 +17,8 @@ struct CopiedState {
     (system, info, members) = (Checkout(key: key, length: length), state.info, state.members)
   }
 
-  /// The logs without what non-members have written and no member has seen. No order waits for that.
-  func counted(_ logs: [WriterMessages]) -> [WriterMessages] {
+  /// Whether members have written or seen values that are not final. Nobody waits for those of other writers.
+  func hasOpenValues(in order: OrderHistory, _ logs: [WriterMessages]) -> Bool {
     var lengths = members.mapValues(\.length)
     for log in logs where members[log.key]?.isRemoved == false { lengths[log.key] = UInt64(log.messages.count) }
     var before: [Fixed32: UInt64] = [:]
@@ -30,8 +30,8 @@ struct CopiedState {
         }
       }
     }
-    return logs.map {
-      WriterMessages(key: $0.key, messages: Array($0.messages.prefix(Int(clamping: lengths[$0.key] ?? 0))))
+    return order.entries[order.indexedCount...].contains {
+      $0.valueLength != nil && $0.node.length <= lengths[$0.node.key] ?? 0
     }
   }
 

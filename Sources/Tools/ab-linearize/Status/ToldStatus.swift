@@ -4,6 +4,7 @@ import AutobaseClassic
 import ByteCoding
 import Hypercore
 import Registry
+import StoreToolKit
 import ToolKit
 
 /// The status of a base that no store holds, derived from its oplogs.
@@ -36,6 +37,12 @@ struct ToldStatus {
     }
     let search = IndexerSearch(logs: logs, systemKeys: keys)
     guard let bootstrap = try search.bootstrap else {
+      for log in logs.inputs {
+        guard log.length > 0, let block = try? log.block(at: 0) else { continue }
+        do { _ = try OplogMessage(decoding: block) } catch {
+          throw UnreadMessage(log: logs.text(log.key), seq: 0, error, isDecrypted: logs.encryption != nil)
+        }
+      }
       throw ToolError(
         .negative, "the log of the bootstrap writer is missing",
         hint: "it is the log whose first log entry refers to no other one")
@@ -46,19 +53,12 @@ struct ToldStatus {
     }
     let indexers = try search.find()
     let state = indexers.isUnknown ? nil : keys.newest.flatMap { CopiedState(logs, system: $0, of: bootstrap) }
-    let counted = state?.counted(messages) ?? messages
-    // A log that is counted whole keeps its length, so that a block that cannot be read is reported.
-    let lengths = zip(logs.inputs, zip(messages, counted)).map { log, read in
-      Checkout(
-        key: log.key,
-        length: read.0.messages.count == read.1.messages.count ? log.length : UInt64(read.1.messages.count))
-    }
-    let order = try OrderHistory(counted, epochs: indexers.epochs, keptBytes: 0)
-    var status = order.status(of: bootstrap, logs: lengths)
+    let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
+    var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
     status.isEncrypted = logs.encryption != nil
     // While the indexers are unknown, so is which of them must write.
-    if indexers.isUnknown { status.wait = .nothing }
-    let lacking = try state?.complete(&status, counted, logs)
+    if indexers.isUnknown || state?.hasOpenValues(in: order, messages) == false { status.wait = .nothing }
+    let lacking = try state?.complete(&status, messages, logs)
     self.status = status
     // Without values, all views are empty.
     let hasValues = messages.contains { $0.messages.contains { $0.value != nil } }
@@ -69,7 +69,9 @@ struct ToldStatus {
     let plain = ClosureApplication(views: [ApplySession.defaultView]) { nodes, host in
       try host.view(ApplySession.defaultView).append(nodes.map(\.value))
     }
-    for application in [RegistryApplication(), plain] as [any Application] {
+    // Values that the registry's rule ignores leave the same system core as those that their own program ignores.
+    let registry: [any Application] = (try? logs.verdict()) == .foreign ? [] : [RegistryApplication()]
+    for application in registry + [plain] {
       do {
         var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
         try replayed.run()

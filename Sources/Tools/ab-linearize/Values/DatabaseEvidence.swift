@@ -13,7 +13,9 @@ struct DatabaseEvidence {
     case certain
     /// By the form of its values. The program may have added operations of its own.
     case likely
-    case none
+    /// Its values are keys and names, which any program may have.
+    case unknown
+    case foreign
   }
 
   /// How many values of each log are looked at.
@@ -32,10 +34,10 @@ struct DatabaseEvidence {
     isCertain = isCertain || logs.areOfNodes
     for log in logs.inputs where !isCertain { sample(log, from: logs.start?.length(of: log.key) ?? 0) }
     if isCertain { return .certain }
-    if fitting + foreign > 0 { return fitting > foreign ? .likely : .none }
+    if fitting + foreign > 0 { return fitting > foreign ? .likely : .foreign }
     if common == 0 || logs.start != nil { return .likely }
     isConfirmed = isConfirmed ?? (try? confirm(logs))
-    return isConfirmed == true ? .likely : .none
+    return isConfirmed == true ? .likely : .unknown
   }
 
   /// The registry's operation that has exactly these bytes.

@@ -42,7 +42,7 @@ struct DescribedValues {
   /// Nil for a value that the files do not describe to its last byte.
   mutating func operation(_ value: [UInt8], in logs: OpenLogs) throws -> ShownOperation? {
     guard let operations else {
-      let type = try type ?? onlyType(of: logs.read { Self.sample(logs) } + [value])
+      let type = try type ?? onlyType(of: logs.read { Self.sample(logs) } ?? [value])
       self.type = type
       return json(value, as: type).map { ShownOperation(name: type, request: $0) }
     }
@@ -76,7 +76,8 @@ struct DescribedValues {
     return fitting[0]
   }
 
-  private static func sample(_ logs: OpenLogs) -> [[UInt8]] {
+  /// Nil for classic inputs, which have another layout.
+  private static func sample(_ logs: OpenLogs) -> [[UInt8]]? {
     var values: [[UInt8]] = []
     for log in logs.inputs {
       let end = values.count + DatabaseEvidence.sampleCount
@@ -84,6 +85,6 @@ struct DescribedValues {
         if let value = log.message(length)?.value { values.append(value) }
       }
     }
-    return values
+    return values.isEmpty ? nil : values
   }
 }

@@ -10,7 +10,7 @@ final class ValueDecoder {
 
   init(_ logs: OpenLogs, _ described: DescribedValues?) throws {
     (self.logs, self.described) = (logs, described)
-    verdict = described == nil ? try logs.verdict() : .none
+    verdict = described == nil ? try logs.verdict() : .foreign
   }
 
   /// Looks again at logs that have grown.
@@ -18,7 +18,8 @@ final class ValueDecoder {
 
   /// The database whose operations the values are; nil for any other base.
   func definition(_ names: OperationNames) -> Definition? {
-    described == nil && (verdict != .none || names.definition?.isBuiltIn == false) ? names.definition : nil
+    described == nil && (verdict == .certain || verdict == .likely || names.definition?.isBuiltIn == false)
+      ? names.definition : nil
   }
 
   /// Nil for a value that stays bytes. The first of these gets a message.
