@@ -29,18 +29,41 @@ package enum Anchor {
     if logs == nil { trail.follow(links) } else { try trail.follow(links, then: &logs!) }
     return trail
   }
+
+  /// The latest state to which stored logs lead from here. After a forced replacement, no signer of the old core names the new
+  /// one, so the words of its other members count as well.
+  package func newestState(in logs: inout WriterLogs) throws -> SignedState? {
+    var (start, asked) = (Optional(logs), Set<Fixed32>())
+    var trail = try trail([], [], &start)
+    logs = start ?? logs
+    while let end = trail.ends.first(where: { !asked.contains($0.key) }) {
+      asked.insert(end.key)
+      let links = try logs.links(ofMembersOf: end)
+      try trail.follow(links, then: &logs)
+    }
+    return try trail.ends.compactMap { try logs.state(of: $0.key) }.max { $1.isLater(than: $0) }
+  }
 }
 
-/// A state that a quorum has signed, in a base that is not encrypted.
+/// A state that a quorum has signed.
 package struct SignedState {
   /// The head of the system core, with its last block.
   package let head: Excerpt
   package let info: SystemInfo
+  /// Nil if the base is not encrypted.
+  package let encryption: BaseEncryption?
 
-  /// Nil unless the excerpt ends with a state.
-  package init?(_ head: Excerpt) {
-    guard head.length > 0, let info = try? SystemView.info(at: head.length, Hyperbee(head)) else { return nil }
-    (self.head, self.info) = (head, info)
+  /// Nil unless the excerpt ends with a state that is not encrypted.
+  package init?(_ head: Excerpt) { self.init(head, encryption: nil) }
+
+  init?(_ head: Excerpt, encryption: BaseEncryption?) {
+    let bee = Hyperbee(DecryptedLog(head, encryption?.system(head.manifest)))
+    guard head.length > 0, let info = try? SystemView.info(at: head.length, bee) else { return nil }
+    (self.head, self.info, self.encryption) = (head, info, encryption)
+  }
+
+  func identity(of base: Fixed32) -> ViewIdentity {
+    ViewIdentity(baseKey: base, encryptionKey: encryption?.encryptionKey)
   }
 
   /// Whether it has more forced replacements of the indexers, or as many and is longer.
@@ -50,7 +73,7 @@ package struct SignedState {
 
   /// Whether the system core is made for a base. That tells a mistake, and is no proof.
   package func isOf(_ base: Fixed32) -> Bool {
-    let name = ViewIdentity(baseKey: base).namespace(SystemView.name, entropy: info.entropy ?? CoreNamespace.signer)
+    let name = identity(of: base).namespace(SystemView.name, entropy: info.entropy ?? CoreNamespace.signer)
     // With other indexers in the last block, the entropy is that of the next core.
     return head.manifest.signers.first?.namespace == name
       || info.entropy != nil && info.indexers.map(\.key) != head.manifest.signerLogs
@@ -59,7 +82,7 @@ package struct SignedState {
   /// The key of a view that is still empty, which the state does not list.
   package func keyOfEmptyView(_ name: String, in base: Fixed32) -> Fixed32 {
     let signers = head.manifest.signers.map { Manifest(publicKey: $0.publicKey) }
-    return ViewIdentity(baseKey: base).manifest(
+    return identity(of: base).manifest(
       name, indexers: signers, version: head.manifest.version, entropy: info.entropy
     ).key
   }

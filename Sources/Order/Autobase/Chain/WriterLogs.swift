@@ -1,5 +1,7 @@
+import AutobaseOrder
 package import ByteCoding
 package import Corestore
+import Hyperbee
 package import Hypercore
 
 /// Reads in the stored logs which system core each writer has named last, and notes what it lacks for that.
@@ -8,18 +10,22 @@ package struct WriterLogs {
   private static let lostNodeCount = 16
 
   var needs = NeededBlocks()
+  /// The writers whose newest blocks are no messages.
+  package private(set) var unreadable: Set<Fixed32> = []
   private let storage: any BaseStorage
   private let keys: BlockKeys
 
   init(_ storage: any BaseStorage, _ keys: BlockKeys) { (self.storage, self.keys) = (storage, keys) }
 
-  /// For a reader of a base that is not encrypted.
-  package init(_ store: Corestore) {
-    self.init(CorestoreStorage(store), BlockKeys(baseKey: Fixed32(), encryptionKey: nil))
+  /// For a reader. Only that of an encrypted base needs the keys.
+  package init(_ store: Corestore, base: Fixed32 = Fixed32(), encryptionKey: Fixed32? = nil) {
+    self.init(CorestoreStorage(store), BlockKeys(baseKey: base, encryptionKey: encryptionKey))
   }
 
   /// The blocks to fetch, by log. For a log without any, the head will do.
   package var missing: [Fixed32: Set<UInt64>] { needs.missing }
+  /// The first of them, for people.
+  package var firstMissing: String? { needs.wait }
 
   /// The core in the newest readable node of a writer, and the node that holds its key.
   mutating func lastWord(of writer: Fixed32) throws -> CheckpointState.Mark<Fixed32>? {
@@ -34,7 +40,10 @@ package struct WriterLogs {
           try CheckpointState.digest(at: length) { try messages.message($0) }
         }
         if let found { return found }
-      } catch  where error is DecodingError || error is EncryptionError { return nil }
+      } catch  where error is DecodingError || error is EncryptionError {
+        unreadable.insert(writer)
+        return nil
+      }
     }
     return nil
   }
@@ -47,6 +56,45 @@ package struct WriterLogs {
   package mutating func head(of core: Fixed32) throws -> Excerpt? {
     guard let log = try needs.core(core, 1, "the system core", in: storage)?.signedLog as? Hypercore else { return nil }
     return try needs.read(core, "the system core") { try Excerpt(of: log, blocks: [log.length - 1]) }
+  }
+
+  /// The state at the signed head of a system core.
+  package mutating func state(of core: Fixed32) throws -> SignedState? {
+    guard let head = try head(of: core) else { return nil }
+    guard let encryptionKey = keys.encryptionKey else { return SignedState(head) }
+    guard let blocks = try SignedSystem.replacements(before: head.manifest, storage, &needs) else { return nil }
+    if blocks.count > keys.newest { try keys.update(length: UInt64(blocks.count)) { blocks[Int($0)] } }
+    return SignedState(head, encryption: BaseEncryption(encryptionKey, keys))
+  }
+
+  /// The members at the signed head of a system core, without the removed ones.
+  private mutating func members(of system: Manifest) throws -> [(key: Fixed32, member: Member)] {
+    guard try state(of: system.key) != nil, let log = try storage.view(key: system.key)?.signedLog else { return [] }
+    let bee = Hyperbee(DecryptedLog(log, keys.view(SystemView.name, system)))
+    let members = try needs.read(system.key, "the system core") { try SystemView.members(in: bee) } ?? []
+    return members.filter { !$0.member.isRemoved }
+  }
+
+  /// Whether the log of a member has a value that the signed head of a system core does not include.
+  package mutating func hasValues(after system: Manifest) throws -> Bool {
+    for (writer, member) in try members(of: system) where try storage.isStored(writer) {
+      let messages = LoggedMessages(log: try storage.writer(writer), keys: keys)
+      for index in min(member.length, messages.length)..<messages.length {
+        guard let message = try? messages.message(index + 1) else { break }
+        if message.value != nil { return true }
+      }
+    }
+    return false
+  }
+
+  /// The last words of those members of a system core that name a later one.
+  mutating func links(ofMembersOf system: Manifest) throws -> [Link] {
+    try members(of: system).compactMap { writer, _ in
+      guard let word = try lastWord(of: writer)?.value, word != system.key, let core = try manifest(of: word),
+        !core.signers.isEmpty, core.start >= system.start
+      else { return nil }
+      return try link(of: writer, asMemberOf: system)
+    }
   }
 
   /// The last word of a writer, with its proof.

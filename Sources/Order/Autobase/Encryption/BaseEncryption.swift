@@ -12,7 +12,7 @@ public struct BaseEncryption {
     self.init(encryptionKey, BlockKeys(baseKey: baseKey, encryptionKey: encryptionKey))
   }
 
-  fileprivate init(_ encryptionKey: Fixed32, _ keys: BlockKeys) {
+  init(_ encryptionKey: Fixed32, _ keys: BlockKeys) {
     self.encryptionKey = encryptionKey
     self.keys = keys
   }
@@ -27,6 +27,11 @@ public struct BaseEncryption {
 
   /// The encryption of a view's log.
   public func view(_ name: String, _ manifest: Manifest) -> (any BlockEncryption)? { keys.view(name, manifest) }
+}
+
+extension Hypercore {
+  /// For the log of a founder: the encryption key that a node of its base has left in this store.
+  package func baseEncryptionKey() throws -> Fixed32? { try userData(UserDataKey.encryption).flatMap { Fixed32($0) } }
 }
 
 extension Autobase {

@@ -5,6 +5,8 @@ import Hypercore
 
 /// The system core of a state that indexers signed, read independently of the base's own.
 struct SignedSystem {
+  static let maximumReplacementCount: UInt64 = 1 << 12
+
   let core: any ViewStorage
   /// The number of blocks that are read.
   let length: UInt64
@@ -15,7 +17,7 @@ struct SignedSystem {
   /// - Parameter length: that of the state; nil for the stored head, if it has at least `least` blocks.
   init?(_ key: Fixed32, length: UInt64?, least: UInt64 = 1, _ base: Autobase, _ needs: inout NeededBlocks) throws {
     guard let core = try needs.core(key, length ?? least, "the system core", in: base.storage),
-      let blocks = try Self.replacements(before: core.manifest, base, &needs)
+      let blocks = try Self.replacements(before: core.manifest, base.storage, &needs)
     else { return nil }
     let keys = BlockKeys(baseKey: base.key, encryptionKey: base.encryptionKey)
     try keys.update(length: UInt64(blocks.count)) { blocks[Int($0)] }
@@ -24,13 +26,17 @@ struct SignedSystem {
   }
 
   /// The blocks of the encryption core that a system core names; nil while some are missing.
-  static func replacements(before core: Manifest, _ base: Autobase, _ needs: inout NeededBlocks) throws -> [[UInt8]]? {
+  static func replacements(
+    before core: Manifest, _ storage: any BaseStorage, _ needs: inout NeededBlocks
+  ) throws -> [[UInt8]]? {
     guard core.version >= 2 else { return [] }
     guard let linked = core.linked?.first else {
       throw AutobaseError.corrupt("the system core \(core.key) names no encryption core")
     }
-    guard let log = try needs.core(linked, 1, "the encryption core", in: base.storage)?.signedLog else { return nil }
-    guard log.length <= 1 << 12 else { throw AutobaseError.corrupt("the encryption core \(linked) is too long") }
+    guard let log = try needs.core(linked, 1, "the encryption core", in: storage)?.signedLog else { return nil }
+    guard log.length <= maximumReplacementCount else {
+      throw AutobaseError.corrupt("the encryption core \(linked) is too long")
+    }
     let blocks = try (0..<log.length).compactMap { index in
       try needs.read(linked, "the encryption core") { try log.block(at: index) }
     }

@@ -109,8 +109,8 @@ struct Survey {
     guard
       let length = try state?.length
         ?? logs.needs.core(id.core, 1, "the system core", in: base.storage)?.signedLog.length,
-      let replacements = try SignedSystem.replacements(before: core, base, &logs.needs),
-      let ownReplacements = try SignedSystem.replacements(before: own, base, &logs.needs)
+      let replacements = try SignedSystem.replacements(before: core, base.storage, &logs.needs),
+      let ownReplacements = try SignedSystem.replacements(before: own, base.storage, &logs.needs)
     else { return }
     let theirs = Standing(
       replacements: replacements, length: max(length, isOwn && state == nil ? base.announcedLength : 0),

@@ -12,6 +12,8 @@ package struct ProofFile {
   package enum Failure: Error {
     /// The node that is to make a proof has none from the registry's key to its state.
     case noChain
+    /// The base is encrypted, or has several views.
+    case unprovable
     case noProof(String), laterVersion(String), damaged(String)
     case foreign(String, base: Fixed32)
     case otherQuestion(String)
@@ -40,6 +42,7 @@ package struct ProofFile {
   /// Begins a proof with what nodes have.
   package init(_ registry: RemoteRegistry) throws {
     let found = try registry.find()
+    guard found.state.encryption == nil, found.state.info.views.count <= 1 else { throw Failure.unprovable }
     let view = try registry.view(of: found)
     self.init(try registry.chain(to: found).map(\.bytes), found.state, view?.log()) { try view?.excerpt($0) }
   }

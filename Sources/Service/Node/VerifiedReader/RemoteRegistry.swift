@@ -24,6 +24,10 @@ package final class RemoteRegistry {
     package let nodes: RemoteNodes
     /// Whether an older state will do, since the user reads at a given length.
     package var isPast = false
+    /// That of an encrypted base which is named by its key.
+    package var encryptionKey: Fixed32?
+    /// Chooses among the views of such a base.
+    package var viewName: String?
     /// Whether to wait a moment for the signatures of what the nodes have.
     package let awaitsSignatures: Bool
 
@@ -36,6 +40,8 @@ package final class RemoteRegistry {
   package struct Found {
     package let state: SignedState
     package let view: Checkout
+    /// Nil while the view is empty, or if it is named by a former key.
+    package let choice: BaseView?
     /// The nodes that have that view, or may have it.
     package let servers: [PeerAddress]
     /// Those that have proved to be indexers, and those that make no proofs.
@@ -82,6 +88,8 @@ package final class RemoteRegistry {
     case .formerView(let manifest): manifest.key
     }
   }
+
+  private var encryptionKey: Fixed32? { if case .base = name { options.encryptionKey } else { nil } }
 
   private var anchor: Anchor {
     switch name {
@@ -158,22 +166,25 @@ package final class RemoteRegistry {
     let replacementCount = try replacementLimit(
       rivals.filter { try start.trail(links, states.map(\.head), &none)[$0.state.head.key] != nil },
       below: states.map(\.info.encryptionLength).max() ?? 0)
-    var isUnsure = false
+    var (isUnsure, isUnreadable) = (false, false)
     func best(_ logs: inout WriterLogs?) throws -> (result: SignedState?, isFinal: Bool) {
       let trail = try start.trail(links, states.map(\.head), &logs)
       // A node that says where it is also serves the cores that it has left. The view itself is no system core, and its
       // reader needs the one channel that a line has for it.
       let heads =
         states.isEmpty
-        ? try trail.ends.filter { $0.key != namedView }.compactMap { try logs?.head(of: $0.key) }.compactMap(
-          SignedState.init) : states
+        ? try trail.ends.filter { $0.key != namedView }.compactMap { try logs?.state(of: $0.key) } : states
       let best = heads.filter { trail[$0.head.key] != nil && $0.info.encryptionLength <= replacementCount }
         .max { $1.isLater(than: $0) }
       let signers = best?.head.manifest.signerLogs ?? []
       isUnsure = states.isEmpty && 2 * signers.count { logs?.missing[$0] == nil } <= signers.count
+      isUnreadable = namedView == nil && logs?.unreadable.contains(key) == true
       return (best, best != nil && !states.isEmpty)
     }
-    guard let state = try best(&none).result ?? nodes.read(best) else { throw try unproven(states, links) }
+    guard let state = try best(&none).result ?? nodes.read(base: key, encryptionKey: encryptionKey, best) else {
+      if isUnreadable { throw UnreadableBase(key: key, isDecrypted: encryptionKey != nil) }
+      throw try unproven(states, links)
+    }
     if case .base(let key, _?) = name, !state.isOf(key) { throw ReadFailure.foreignCheckpoint(key) }
     if let other = try rivals.map(\.state).first(where: {
       try $0.info.encryptionLength != state.info.encryptionLength
@@ -182,13 +193,17 @@ package final class RemoteRegistry {
       options.nodes.environment.report(.twoClusters(other: other.head.key))
     }
     if isUnsure, !exchange(&hasWarned, with: true) { options.nodes.environment.report(.logsOfIndexersMissing) }
-    guard state.info.views.count <= 1 else { throw ReadFailure.severalViews(state.info.views.map(\.key)) }
+    guard namedView == nil || state.info.views.count <= 1 else {
+      throw ReadFailure.severalViews(state.info.views.map(\.key))
+    }
     let peers = zip(answers, offered).filter { $1 == nil || $1?.head.key == state.head.key }.map(\.0)
     let cuts = peers.compactMap { $0.reply?.offer.isWhole == false ? $0.reply?.offer.cuts.first : Cut.none }
+    let choice = try namedView == nil ? chooseView(in: state, at: peers.map(\.server)) : nil
     return Found(
       state: state,
-      view: state.info.views.first ?? Checkout(key: state.keyOfEmptyView(RegistryView.name, in: key), length: 0),
-      servers: peers.map(\.server),
+      view: choice?.checkout ?? state.info.views.first
+        ?? Checkout(key: state.keyOfEmptyView(options.viewName ?? RegistryView.name, in: key), length: 0),
+      choice: choice, servers: peers.map(\.server),
       indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.publicKey) == true }
         .map(
           \.server),
@@ -196,6 +211,13 @@ package final class RemoteRegistry {
       cut: cuts.filter { $0.state <= state.info.views.first?.length ?? 0 }.min { $0.start < $1.start } ?? .none,
       links: links,
       leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
+  }
+
+  private func chooseView(in state: SignedState, at servers: [PeerAddress]) throws -> BaseView? {
+    try state.view(named: options.viewName, in: key) {
+      let view = try options.nodes.view($0, at: servers, mayHaveEnded: true)
+      return (view.manifest(), view.log())
+    }
   }
 
   private typealias Rival = (server: PeerAddress, state: SignedState)
@@ -279,7 +301,9 @@ package final class RemoteRegistry {
       return (chain, chain != nil)
     }
     var none: WriterLogs?
-    guard let links = try chain(&none).result ?? connected().read(chain) else { throw try unproven([found.state], []) }
+    guard let links = try chain(&none).result ?? connected().read(base: key, encryptionKey: encryptionKey, chain) else {
+      throw try unproven([found.state], [])
+    }
     if case .checkpoint(let key) = anchor { return found.links.filter { $0.key == key }.prefix(1) + links }
     return links
   }

@@ -242,6 +242,9 @@ package final class SparseView: @unchecked Sendable {
     return count
   }
 
+  /// Whether one of our nodes takes it for its present view.
+  package var isOfNode: Bool { doubt == nil && connections.perform { [self] in !provers.isEmpty } }
+
   /// Whether no peer has all blocks, and one of them is a node that can tell what it has compacted.
   package var mayBeCompacted: Bool {
     connections.perform { [self] in

@@ -75,12 +75,14 @@ final class UntrustedPeers {
   /// Runs `body` on the logs, fetches the blocks that it lacked, and repeats until it lacks none or no more arrive.
   ///
   /// - Parameter body: returns a result, and whether the result is final even though blocks are missing.
-  func read<R>(_ body: @escaping (inout WriterLogs?) throws -> (result: R?, isFinal: Bool)) throws -> R? {
+  func read<R>(
+    base: Fixed32, encryptionKey: Fixed32?, _ body: @escaping (inout WriterLogs?) throws -> (result: R?, isFinal: Bool)
+  ) throws -> R? {
     var (result, last) = (R?.none, [Fixed32: Set<UInt64>]?.none)
     func attempt() throws -> [Fixed32: Set<UInt64>]? {
       connections.loop.assertOnThread()
       for line in lines { line.replicate(replicator) }
-      var logs = Optional(WriterLogs(store))
+      var logs = Optional(WriterLogs(store, base: base, encryptionKey: encryptionKey))
       let outcome = try body(&logs)
       result = outcome.result
       let missing = try (outcome.isFinal ? [:] : logs?.missing ?? [:]).filter { try fetch($1, of: $0) }

@@ -18,7 +18,7 @@ private final class JobPart: ConnectionPart {
   func answer(_ key: PairKey, on connection: Connection) -> Bool { false }
   func owns(_ channel: MuxChannel) -> Bool { false }
   func handle(_ event: MuxEvent, on connection: Connection) {}
-  func readCompleted(on connection: Connection) { job.look(at: connection.now) }
+  func readCompleted(on connection: Connection) { job.readCompleted(at: connection.now) }
   func outputTaken(on connection: Connection) { job.look(at: connection.now) }
   var nextDeadline: UInt64? { job.nextDeadline }
   func expire(at now: UInt64, on connection: Connection) { job.expire(at: now) }

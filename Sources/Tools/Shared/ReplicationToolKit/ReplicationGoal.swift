@@ -12,6 +12,18 @@ package struct ReplicationGoal {
   package let policy: DownloadPolicy
   /// Whether a server in a DHT announces the log when it takes it up.
   package var isAnnounced = false
+  var part: Part?
+
+  /// What the log is in a base that is kept as a whole.
+  struct Part {
+    let role: String
+    let isFormer: Bool
+    /// How long the other logs show it to be; nil if the copy is whole without it.
+    let leastLength: UInt64?
+  }
+
+  var isNeeded: Bool { part.map { $0.leastLength != nil } ?? true }
+  var title: String { (part.map { ($0.isFormer ? "former " : "") + $0.role + " " } ?? "") + text }
 
   package init(_ log: Hypercore, text: String, isExplicit: Bool, policy: DownloadPolicy) {
     self.log = log
@@ -37,6 +49,9 @@ package struct ReplicationGoal {
     }
     if remoteLength > length {
       return "a peer has \(counted(remoteLength, "block")), \(counted(length, "is", "are")) here"
+    }
+    if let least = part?.leastLength, least > length {
+      return "the base has \(counted(least, "block")) of it, \(counted(length, "is", "are")) here"
     }
     let ranges: [Range<UInt64>]
     switch policy {

@@ -36,6 +36,8 @@ package final class ReplicationJob: @unchecked Sendable {
   /// Makes a live run a server, which gets the logs that are new in the store from this function. It only warns of a
   /// frozen log and of invalid data, since it has other logs and peers.
   package var newGoals: (() throws -> [ReplicationGoal])?
+  private(set) var base: WholeBase?
+  private var baseWatch = CopyWatch()
   var onNewGoal: ((ReplicationGoal) -> Void)?
   /// Returns what keeps any further block from being stored, so that waiting is of no use.
   package var obstacle: () -> (any Error)? = { nil }
@@ -149,13 +151,13 @@ package final class ReplicationJob: @unchecked Sendable {
   }
 
   private var need: Dials.Need {
-    guard hasAll, goals.allSatisfy({ remote($0).isKnown }) else { return .blocks }
+    guard hasAll, goals.allSatisfy({ !$0.isNeeded || remote($0).isKnown }) else { return .blocks }
     return if case .ranges = policy { .nothing } else { .newerHead }
   }
 
   /// Whether this store has everything that was requested, as far as it is known.
   private var hasAll: Bool {
-    goals.allSatisfy { goal in
+    goals.filter(\.isNeeded).allSatisfy { goal in
       let remote = remote(goal)
       return goal.isEmptied(remote) || (try? goal.shortfall(remote) == nil) ?? false
     }
@@ -198,6 +200,42 @@ package final class ReplicationJob: @unchecked Sendable {
     guard end == nil else { return }
     let time = now + stepMilliseconds
     nextStep = min(nextStep ?? time, time)
+  }
+
+  /// The blocks of a read are stored. A peer that is not live leaves when it has nothing more to send, so it must hear at once
+  /// of the logs that they name.
+  package func readCompleted(at now: UInt64) {
+    if !isLive { followBase() }
+    look(at: now)
+  }
+
+  /// Adds the logs of a base, now and as they become known.
+  package func keep(_ base: WholeBase) throws {
+    self.base = base
+    base.join(replicator)
+    try take(base.update())
+  }
+
+  private func followBase() {
+    guard let base, !isOver else { return }
+    do { try take(base.update()) } catch { finish(.failed(Self.toolError(error))) }
+  }
+
+  /// Adds goals, or replaces those for the same logs.
+  private func take(_ new: [ReplicationGoal]) {
+    guard !new.isEmpty else { return }
+    let positions = Dictionary(goals.enumerated().map { ($1.log.key, $0) }) { first, _ in first }
+    for goal in new {
+      guard let index = positions[goal.log.key] else {
+        isAsking = true
+        adopt(goal)
+        continue
+      }
+      if exchange(&goals[index], with: goal).policy != goal.policy {
+        replicator.activate(goal.log, policy: goal.policy)
+      }
+    }
+    replicator.flush()
   }
 
   /// Another process may have committed changes.
@@ -267,12 +305,19 @@ package final class ReplicationJob: @unchecked Sendable {
     guard end == nil else { return }
     nextStep = nil
     if let error = obstacle() { return finish(.failed(Self.toolError(error))) }
+    followBase()
+    guard end == nil else { return }
     let status = replicator.coreReplicators.map(\.status)
     status.forEach(note)
     progress.update(replicator, status, gains: gains(status), remark: dials.remark, at: now)
     if let newGoals {
       misconduct.tell(of: status, goals)
       return adopt(from: newGoals, at: now)
+    }
+    if let base, isLive {
+      misconduct.tell(of: status, goals)
+      do { if base.lookUp(at: now) { try baseWatch.check(self) } } catch { finish(.failed(Self.toolError(error))) }
+      return look(at: base.nextLookup)
     }
     if let problem = misconduct.problem(in: status, at: now) { return finish(.bad(problem)) }
     if misconduct.isSuspected { return look(at: now + 45) }

@@ -16,7 +16,7 @@ package struct ReplicationSummary {
   private let lines: [Line]
 
   package init(_ job: ReplicationJob) throws {
-    lines = try job.goals.map { goal in
+    lines = try job.goals.filter { $0.isNeeded || $0.log.length > 0 }.map { goal in
       Line(
         goal: goal, traffic: job.finalTraffic[goal.log.discoveryKey] ?? LogTraffic(),
         // Without a peer, it is unknown whether others have more.
@@ -27,7 +27,9 @@ package struct ReplicationSummary {
 
   /// What the first incomplete log lacks; nil when all logs are complete.
   package var shortfall: String? {
-    lines.first { $0.shortfall != nil }.map { "\($0.goal.text) is not complete: \($0.shortfall ?? "")" }
+    lines.first { $0.shortfall != nil && $0.goal.isNeeded }.map {
+      "\($0.goal.title) is not complete: \($0.shortfall ?? "")"
+    }
   }
 
   /// Warns of logs that are empty in this store while peers keep their old blocks.
@@ -46,7 +48,7 @@ package struct ReplicationSummary {
       guard options.json else {
         let state = line.shortfall.map { "incomplete: \($0)" } ?? "complete"
         try write(
-          "\(SafeText.line(line.goal.text)): \(counted(log.length, "block")), "
+          "\(SafeText.line(line.goal.title)): \(counted(log.length, "block")), "
             + "\(traffic.blocksDownloaded) received, \(traffic.blocksUploaded) sent, "
             + state)
         continue
@@ -54,6 +56,7 @@ package struct ReplicationSummary {
       var object = JSONObject()
       object["key"] = .string(options.text(log.key))
       object["name"] = .string(line.goal.text)
+      if let part = line.goal.part { (object["role"], object["former"]) = (.string(part.role), .bool(part.isFormer)) }
       object["length"] = .integer(Int64(log.length))
       object["contiguousLength"] = .integer(Int64(log.contiguousLength))
       object["fork"] = .integer(Int64(log.fork))
@@ -86,8 +89,27 @@ extension ReplicationJob {
     case nil where !isLive:
       throw ExitCode(128 + (Signals.termination ?? 0))
     case nil, .done:
-      guard !isLive, let shortfall = summary.shortfall else { return }
-      throw ToolError(.negative, shortfall)
+      guard !isLive else { return }
+      if let base { try throwFailure(of: base, summary) }
+      if let shortfall = summary.shortfall { throw ToolError(.negative, shortfall) }
     }
+  }
+
+  private func throwFailure(of base: WholeBase, _ summary: ReplicationSummary) throws {
+    let parts = goals.filter { $0.part != nil }
+    guard parts.contains(where: { remote($0).isKnown }) else {
+      throw ToolError(
+        .negative, "no peer has or shares the base",
+        hint: "check its key; the nodes of a private database share it only with a key that they know, see --identity")
+    }
+    if let shortfall = summary.shortfall {
+      throw ToolError(
+        .negative, shortfall,
+        hints: [
+          "all that the peers have is stored; another member may have the rest, and --connect can be repeated",
+          "if the members have compacted their history, nobody has the early blocks, and the newest records need none",
+        ])
+    }
+    if base.hasUnreadableLogs { throw ToolError(.incompatible, "not all logs of the base can be read") }
   }
 }

@@ -1,5 +1,19 @@
 public import Autobase
+import HypercoreCrypto
 public import ToolKit
+
+extension UnreadableBase: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let base = KeyIdentifier.encode(key)
+    return isDecrypted
+      ? ToolError(
+        .incompatible, "the encryption key does not open the base \(base)",
+        hint: "the key belongs to another base, or this base is not encrypted")
+      : ToolError(
+        .incompatible, "the base \(base) is encrypted, or this key is not that of an Autobase",
+        hint: "--encryption-key FILE names a file with the base's encryption key")
+  }
+}
 
 extension AutobaseError: ToolErrorConvertible {
   public var toolError: ToolError {

@@ -66,7 +66,7 @@ extension ToolError {
     return ToolError(
       .localIO, "\(folder) is a Corestore of Node.js programs, which has another format",
       hints: [
-        "`hc-log replicate` fetches its logs: docs/11-javascript.md has the few lines that serve them",
+        "`hc-log replicate --whole-base KEY` fetches its logs: docs/11-javascript.md has the few lines that serve them",
         "use another folder for a store of these tools",
       ])
   }

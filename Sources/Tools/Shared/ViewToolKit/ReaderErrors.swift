@@ -1,3 +1,4 @@
+package import Autobase
 import ByteCoding
 import HypercoreCrypto
 package import ToolKit
@@ -77,6 +78,7 @@ extension ProofFile.Failure: ToolErrorConvertible {
       ToolError(
         .temporary, "the node has no chain of proofs from the base key to its state",
         hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
+    case .unprovable: ToolError(.usage, "--save-proof needs a base that has one view, and is not encrypted")
     case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path): ToolError(.incompatible, "\(path) is a proof of a later version", hint: copying)
     case .damaged(let path): ToolError(.integrity, "\(path) is damaged, or was changed")
@@ -87,6 +89,22 @@ extension ProofFile.Failure: ToolErrorConvertible {
     case .otherQuestion(let path):
       ToolError(.integrity, "\(path) does not answer this question", hint: "a proof holds what one answer needs")
     }
+  }
+}
+
+extension BaseView.Unclear: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let list = views.map { "\($0.name ?? "one of unknown name") (\(KeyIdentifier.encode($0.checkout.key)))" }
+    let problem =
+      wanted.map { "the base has no view called \($0), or that view is empty" }
+      ?? (views.count == 1 ? "the view can only be decrypted with its name" : "the base has several views")
+    return ToolError(
+      .usage, problem,
+      hints: [
+        "there \(views.count == 1 ? "is" : "are") " + list.joined(separator: ", "),
+        "--view-name NAME chooses one by the name that the program gives to store.get in its function open"
+          + (isEncrypted ? "" : "; or --view KEY, in place of --base"),
+      ])
   }
 }
 

@@ -62,6 +62,17 @@ struct ReplicateCommand: ParsableCommand {
     help: ArgumentHelp("Without --live: give up after this time without data (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
+  @Option(
+    name: .customLong("whole-base"),
+    help: ArgumentHelp("Take all writers, system cores and views of the Autobase with this key.", valueName: "key"))
+  var wholeBase: KeyArgument?
+
+  @Option(
+    name: .customLong("encryption-key"),
+    help: ArgumentHelp("With --whole-base: the file with the key of an encrypted base.", valueName: "file"),
+    completion: .file())
+  var encryptionKey: EncryptionKeyArgument?
+
   @OptionGroup var stage: PeerStage
   @OptionGroup var readiness: ReadinessOptions
 
@@ -72,7 +83,12 @@ struct ReplicateCommand: ParsableCommand {
     if identity.file != nil, ephemeral || stage.isChosen {
       throw ValidationError("only one of --identity and \(ephemeral ? "--ephemeral" : "--base") can be given")
     }
+    if wholeBase == nil, encryptionKey != nil { throw ValidationError("--encryption-key needs --whole-base") }
+    if wholeBase != nil, stage.isChosen || download.policy != .everything {
+      throw ValidationError("only one of --whole-base and \(stage.isChosen ? "--base" : "--download") can be given")
+    }
     if stage.isChosen {
+      if log.first?.key != nil { throw ValidationError("--base takes no logs, but --whole-base KEY copies a base") }
       if !live { throw ValidationError("--base needs --live") }
       guard stdio || initiator || ephemeral || !allow.isEmpty || !log.isEmpty || download.policy != .everything else {
         return
@@ -83,11 +99,13 @@ struct ReplicateCommand: ParsableCommand {
     if stdio, !listen.isEmpty || !connect.isEmpty {
       throw ValidationError("only one of --stdio and --listen or --connect can be given")
     }
-    if looksForPeers, log.isEmpty {
+    if looksForPeers, isWhole {
       throw ValidationError("one of --listen, --connect and --stdio is needed, or a log whose peers are in a DHT")
     }
     if initiator, !stdio { throw ValidationError("--initiator needs --stdio") }
   }
+
+  private var isWhole: Bool { log.isEmpty && wholeBase == nil }
 
   /// Whether the peers are those that announce the logs in the DHT.
   private var looksForPeers: Bool { !stdio && listen.isEmpty && connect.isEmpty }
@@ -99,14 +117,21 @@ struct ReplicateCommand: ParsableCommand {
     }
     // With --live, ignore the timeout in the settings: it is meant for single calls and may be too short for peers.
     let time = try live ? timeout?.milliseconds ?? 30_000 : Settings.timeoutMilliseconds(timeout)
-    let store = try location.open(create: log.contains { $0.key != nil })
+    let secret = try encryptionKey?.key()
+    let store = try location.open(create: wholeBase != nil || log.contains { $0.key != nil })
     let directory = try location.resolve().path
     let keyPair = try keyPair(in: store)
     for item in listen { try item.address.checkPlace() }
     let termination = try Signals.catchTermination()
     let job = ReplicationJob(
-      store: store, goals: try goals(in: store), isWhole: log.isEmpty, policy: download.policy, isLive: live,
+      store: store, goals: try goals(in: store), isWhole: isWhole, policy: download.policy, isLive: live,
       timeoutMilliseconds: UInt64(clamping: time), now: TransportLoop.now)
+    // The nodes of a base meet in a DHT under its key alone.
+    let topics = job.goals.map(\.log.key) + [wholeBase?.key].compactMap(\.self)
+    let isSeeder = live && wholeBase != nil && listen.contains { $0.address == .dht }
+    if let key = wholeBase?.key {
+      try job.keep(WholeBase(key, encryptionKey: secret, in: store) { options.text($0) })
+    }
     let finish = try WriteGuard(store).fetching(job.goals.map(\.log))
     if stdio {
       let replication = try StdioReplication(
@@ -119,7 +144,7 @@ struct ReplicateCommand: ParsableCommand {
       if live, looksForPeers || !listen.isEmpty { Signals.outliveTerminal() }
       try NetworkReplication(
         job: job, keyPair: keyPair, listen: looksForPeers && live ? [.dht] : listen.map(\.address), connect: connect,
-        announced: looksForPeers ? job.goals.map(\.log.key) : [], dht: dht, dhtPort: udp.port,
+        announced: looksForPeers || isSeeder ? topics : [], dht: dht, dhtPort: udp.port,
         allowed: Set(allow.map(\.key)),
         isLive: live, timeoutMilliseconds: time, storeDirectory: directory
       ) { address in
@@ -138,7 +163,7 @@ struct ReplicateCommand: ParsableCommand {
   }
 
   private func goals(in store: Corestore) throws -> [ReplicationGoal] {
-    guard log.isEmpty else {
+    guard isWhole else {
       var seen: Set<Fixed32> = []
       return try log.compactMap { reference in
         let found =

@@ -164,7 +164,7 @@ final class StdioReplication: MuxCarrier {
     }
     try open(now)
     job.replicator.flush()
-    job.look(at: now)
+    job.readCompleted(at: now)
   }
 
   /// Starts the replication once the peer has proved its key.
