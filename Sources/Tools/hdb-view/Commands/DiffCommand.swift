@@ -30,7 +30,14 @@ struct DiffCommand: ParsableCommand {
   func run() throws {
     let opened = try OpenView(location, view, isPast: before.isNumber && after?.isNumber == true)
     let state = try opened.current()
-    let specification = try opened.read { try opened.specification(of: state) }
+    let specification: Specification
+    do { specification = try opened.read { try opened.specification(of: state) } } catch let unknown as UnknownSchema {
+      guard collection == nil, !undoes else { throw unknown }
+      unknown.warn()
+      let (left, right) = try (state.length(before, nil), state.length(after, nil))
+      if try RawWriter(opened, options).writeDifferences(of: state, from: left, to: right) { throw NegativeAnswer() }
+      return
+    }
     let entry = try collection.map { try specification.collection(named: $0) }
     let left = try opened.read { try state.length(before, specification) }
     let right = try opened.read { try state.length(after, specification) }

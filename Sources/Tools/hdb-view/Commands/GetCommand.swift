@@ -1,6 +1,7 @@
 import ArgumentParser
 import CompactEncoding
 import HyperDB
+import Hyperbee
 import ToolKit
 import ViewToolKit
 
@@ -41,7 +42,10 @@ struct GetCommand: ParsableCommand {
   func run() throws {
     let opened = try OpenView(location, view, peers.fetching, version, proof: proof.source)
     let made = try proof.target.map { (path: $0, file: try opened.beginProof()) }
-    let reading = try opened.reading(at: version.at)
+    let reading: Reading
+    do { reading = try opened.reading(at: version.at) } catch let unknown as UnknownSchema {
+      return try getRaw(opened, unknown)
+    }
     let specification = reading.specification
     let entry = try specification.collection(named: names.count < words.count ? words[0] : collection)
     let queries = try queries(entry)
@@ -55,6 +59,22 @@ struct GetCommand: ParsableCommand {
       throw ToolError(.negative, "there is no \(entry.definition.name) \((names + key).joined(separator: " "))")
     }
     try RecordWriter(entry, specification, options).writeAlone(found)
+  }
+
+  /// Takes the name for a key of the tree, as text or in hex. Without a schema, a miss does not show that there is no record.
+  private func getRaw(_ opened: OpenView, _ unknown: UnknownSchema) throws {
+    guard words.count == 1, collection == nil else { throw unknown }
+    let (state, length) = try opened.rawState(at: version.at)
+    let bee = Hyperbee(state.log).at(length)
+    let found = try opened.read {
+      try bee.get(Array(words[0].utf8)) ?? Hex.decode(words[0]).flatMap { try bee.get($0) }
+    }
+    guard let found else { throw unknown }
+    unknown.warn()
+    let writer = RawWriter(opened, options)
+    try writer.write(found)
+    try writer.flush()
+    opened.end()
   }
 
   private func queries(_ entry: SpecificationEntry) throws -> [Value] {

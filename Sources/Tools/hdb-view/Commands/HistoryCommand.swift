@@ -36,16 +36,19 @@ struct HistoryCommand: ParsableCommand {
     var names = words
     let collection = collection ?? (words.count > 1 ? names.removeFirst() : nil)
     let opened = try OpenView(location, view, peers.fetching, version)
-    let reading = try opened.reading(at: version.at)
+    let reading: Reading
+    do { reading = try opened.reading(at: version.at) } catch let unknown as UnknownSchema {
+      guard collection == nil, names.isEmpty else { throw unknown }
+      unknown.warn()
+      return try writeRaw(opened)
+    }
     let specification = reading.specification
     let entry = try collection.map { try specification.collection(named: $0) }
     var key = try names.isEmpty ? nil : PrimaryKey(names, entry ?? specification.collection(named: nil))
     let writer = ChangeWriter(specification, options)
     let (database, blocks) = try opened.read {
       let (length, database) = (reading.length, reading.database)
-      guard let blocks = range.resolve(length: length) else {
-        throw ToolError(.negative, "there is no such block: the view has \(counted(length, "block"))")
-      }
+      let blocks = try selectedBlocks(of: length)
       try key?.settle(in: database)
       return (database, blocks)
     }
@@ -88,6 +91,18 @@ struct HistoryCommand: ParsableCommand {
       let words = ([collection] + names).compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
       Messages.note("`ab-linearize explain --record \(words)` shows the log entries, and the writes that lost")
     }
+    opened.end()
+  }
+
+  private func selectedBlocks(of length: UInt64) throws -> Range<UInt64> {
+    if let blocks = range.resolve(length: length) { return blocks }
+    throw ToolError(.negative, "there is no such block: the view has \(counted(length, "block"))")
+  }
+
+  private func writeRaw(_ opened: OpenView) throws {
+    let (state, length) = try opened.rawState(at: version.at)
+    let blocks = try selectedBlocks(of: length).suffix(Int(clamping: tail ?? .max))
+    try RawWriter(opened, options).writeChanges(of: state, in: blocks, reverse: order.reverse, limit: order.limit)
     opened.end()
   }
 }

@@ -18,11 +18,14 @@ struct InfoCommand: ParsableCommand {
 
   func run() throws {
     let opened = try OpenView(location, view, peers.fetching, version)
-    let reading = try opened.reading(at: version.at, readsRecords: false)
-    let specification = reading.specification
-    let (state, length) = (reading.state, reading.length)
+    var reading: Reading?
+    do { reading = try opened.reading(at: version.at, readsRecords: false) } catch let unknown as UnknownSchema {
+      unknown.warn("its records are not counted")
+    }
+    let specification = reading?.specification
+    let (state, length) = try reading.map { (state: $0.state, length: $0.length) } ?? opened.rawState(at: version.at)
     let (hash, entries) = try opened.read {
-      (try state.treeHash(at: length), try entryCount(state, reading.database, specification))
+      (try state.treeHash(at: length), try reading.flatMap { try entryCount(state, $0.database, $0.specification) })
     }
     let output = Output.standard()
     if options.json {
@@ -33,8 +36,8 @@ struct InfoCommand: ParsableCommand {
       object["signedLength"] = .integer(Int64(min(length, state.signedLength)))
       object["treeHash"] = .string(hash.description)
       object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
-      object["version"] = .integer(Int64(specification.database.definition.version))
-      if let own = specification.definition {
+      object["version"] = specification.map { .integer(Int64($0.database.definition.version)) } ?? .null
+      if let own = specification?.definition {
         object["schemaName"] = .string(own.name)
         object["schemaVersion"] = .integer(Int64(own.version))
       }
@@ -46,12 +49,12 @@ struct InfoCommand: ParsableCommand {
       table.add("length", "\(length)")
       table.add("signed length", "\(min(length, state.signedLength))")
       table.add("tree hash", hash.description)
-      let own = specification.definition
-      table.add(
-        own == nil ? "entries" : "records", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
+      let own = specification?.definition
+      let reason = specification == nil ? "there is no schema" : "blocks of the view are missing"
+      table.add(own == nil ? "entries" : "records", entries.map { "\($0)" } ?? "not known: \(reason)")
       if let own {
         table.add("schema", "\(own.name), version \(own.version)")
-      } else {
+      } else if let specification {
         table.add("definition", "version \(specification.database.definition.version)")
       }
       try table.write(to: output)

@@ -3,7 +3,6 @@ import CompactEncoding
 import HyperDB
 import Hyperbee
 import IndexEncoder
-import JSON
 import Tables
 import ToolKit
 
@@ -29,15 +28,20 @@ struct ScanCommand: ParsableCommand {
 
   func validate() throws {
     if raw, collection != nil { throw ValidationError("--raw covers all collections") }
-    if raw, !query.conditions.isEmpty || query.explains || !list.sort.isEmpty || list.csv {
-      throw ValidationError("--raw knows no fields")
-    }
+    if raw, needsFields { throw ValidationError("--raw knows no fields") }
   }
 
+  private var needsFields: Bool { !query.conditions.isEmpty || query.explains || !list.sort.isEmpty || list.csv }
+
   func run() throws {
-    if raw { return try scanRaw() }
+    if raw { return try scanRaw(in: keyRange(), OpenView(location, view, peers.fetching, version)) }
     let opened = try OpenView(location, view, peers.fetching, version)
-    let reading = try opened.reading(at: version.at)
+    let reading: Reading
+    do { reading = try opened.reading(at: version.at) } catch let unknown as UnknownSchema {
+      guard collection == nil, !needsFields, bounds.isEmpty else { throw unknown }
+      unknown.warn()
+      return try scanRaw(in: KeyRange(), opened)
+    }
     let specification = reading.specification
     let entry = try collection.map { try specification.entry(named: $0) } ?? specification.onlyCollection()
     let selection = try Selection(entry, [], bounds, query.conditions, reading, opened) { try $0.add(order, list) }
@@ -46,30 +50,23 @@ struct ScanCommand: ParsableCommand {
     opened.end()
   }
 
-  private func scanRaw() throws {
-    let range = KeyRange(
-      gt: try bytes(bounds.gt), gte: try bytes(bounds.gte), lt: try bytes(bounds.lt), lte: try bytes(bounds.lte))
-    let opened = try OpenView(location, view, peers.fetching, version)
+  private func keyRange() throws -> KeyRange {
+    try KeyRange(gt: bytes(bounds.gt), gte: bytes(bounds.gte), lt: bytes(bounds.lt), lte: bytes(bounds.lte))
+  }
+
+  private func scanRaw(in range: KeyRange, _ opened: OpenView) throws {
     let state = try opened.current()
-    let output = Output.standard()
+    let writer = RawWriter(opened, options)
     var entries = try opened.read {
       // In a tree of another database, keys may only look like those of the registry's indexes.
       let needsCheck = version.at?.isNumber == true && (view.view == nil || view.spec != nil)
-      let specification = needsCheck ? try opened.specification(of: state) : nil
+      var specification: Specification?
+      do { if needsCheck { specification = try opened.specification(of: state) } } catch is UnknownSchema {}
       let length = try state.length(version.at, specification)
       return try Hyperbee(state.log).at(length).range(range, reverse: order.reverse, limit: order.limit)
     }
-    try opened.forEach({ try entries.next() }) { entry in
-      let (key, value) = (Hex.encode(entry.key), entry.value.map { Hex.encode($0) })
-      if options.json {
-        try output.line([
-          "seq": .integer(Int64(entry.sequence)), "key": .string(key), "value": value.map { .string($0) } ?? .null,
-        ])
-      } else {
-        try output.line("\(entry.sequence) \(key) \(value ?? "-")")
-      }
-    }
-    try output.flush()
+    try opened.forEach({ try entries.next() }) { try writer.write($0) }
+    try writer.flush()
     opened.end()
   }
 

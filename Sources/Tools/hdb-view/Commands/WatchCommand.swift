@@ -46,11 +46,40 @@ struct WatchCommand: ParsableCommand {
   }
 
   func run() throws {
-    let clock = ContinuousClock()
-    let deadline = timeout.map { clock.now + .milliseconds($0.milliseconds) }
+    let deadline = timeout.map { ContinuousClock.now + .milliseconds($0.milliseconds) }
     let opened = try OpenView(location, view, Fetching(nodes: nodes), version, follows: true)
     // Made before the first read, so that no commit in between is missed.
     let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
+    do { try watch(opened, watcher, until: deadline) } catch let unknown as UnknownSchema {
+      guard since == nil, collection == nil, prefix == nil else { throw unknown }
+      unknown.warn()
+      try watchRaw(opened, watcher, until: deadline, from: version.at ?? (unknown.wasEmpty ? .number(0) : .signed))
+    }
+  }
+
+  /// Prints only signed changes, which nothing takes back.
+  private func watchRaw(
+    _ opened: OpenView, _ watcher: StoreWatcher?, until deadline: ContinuousClock.Instant?, from start: LengthArgument
+  ) throws {
+    var (next, left) = (try opened.rawState(at: start).length, count ?? .max)
+    while true {
+      try opened.persisting(location) {
+        let (state, end) = try opened.rawState(at: .signed)
+        guard end > next else { return }
+        left -= try RawWriter(opened, options).writeChanges(of: state, in: next..<end, limit: left)
+        next = end
+      }
+      if left == 0 { return }
+      let rest = deadline.map { ContinuousClock.now.duration(to: $0).milliseconds } ?? 60_000
+      if rest <= 0 { return try timeOut(missing: left) }
+      _ = watcher?.wait(timeoutMilliseconds: rest)
+      try opened.remote?.wait(milliseconds: rest)
+      try opened.checkFiles()
+    }
+  }
+
+  private func watch(_ opened: OpenView, _ watcher: StoreWatcher?, until deadline: ContinuousClock.Instant?) throws {
+    let clock = ContinuousClock()
     var (cursor, specification) = try opened.persisting(location) { try begin(opened) }
     var left = count ?? Int.max
     // Whether the view has all that was signed before the cursor's position was.
@@ -106,7 +135,11 @@ struct WatchCommand: ParsableCommand {
       try opened.remote?.wait(milliseconds: rest ?? .max)
       try opened.checkFiles()
     }
-    // Reaching the timeout is a failure only if --count asked for more changes.
+    try timeOut(missing: left)
+  }
+
+  /// Reaching the timeout is a failure only if --count asked for more changes.
+  private func timeOut(missing left: Int) throws {
     if count != nil { throw ToolError(.temporary, "timed out with \(counted(left, "change")) missing") }
   }
 

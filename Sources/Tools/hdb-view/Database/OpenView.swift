@@ -30,10 +30,15 @@ final class OpenView {
   /// Where the store's node keeps its query index.
   private var indexFolder: String?
 
+  /// Whether the view was found to be a registry.
+  private var isRegistry = false
+  private var wasEmpty = false
+
   private enum Source {
     case registry(RegistryNode)
     /// A name stands for another log when the indexers of a view change, so it is looked up for each state.
     case log(LogReference, name: String?, Corestore)
+    case copy(StoredBase)
     case peers(RemoteView)
     /// A proof that is being made, or checked.
     case proof(ProofFile)
@@ -45,13 +50,19 @@ final class OpenView {
     proof: String? = nil
   ) throws {
     encryption = options.encryption
-    given = try options.spec.map { try Specification(directory: $0) }
+    given = try options.spec.map { try Specification(directory: $0, options.hyperschema) }
     if let proof {
       source = .proof(try ProofFile(path: proof, encryption.registry))
       return
     }
     if let peers, let view = try RemoteView(location, options, peers, isPast: isPast) {
       source = .peers(view)
+      return
+    }
+    if let key = options.registry?.base?.key, case let store = try location.open(isReadOnly: true),
+      try RegistryNode.baseKey(in: store) != key, let base = try StoredBase(encryption, in: store)
+    {
+      source = .copy(base)
       return
     }
     if options.registry?.system != nil {
@@ -112,7 +123,8 @@ final class OpenView {
       }
       _ = try member.client(timeoutMilliseconds: peers.timeoutMilliseconds()).freshStatus()
     case .peers(let view): try view.catchUp()
-    case .log, .proof: throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
+    case .log, .copy, .proof:
+      throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
     }
   }
 
@@ -125,6 +137,8 @@ final class OpenView {
         return try ProofFile(node)
       }
     } else if let registry = remote?.registry {
+      // A proof has too few blocks to show whose schema fits.
+      if given == nil { _ = try reading(at: nil) }
       proof = try ProofFile(registry)
     } else {
       throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
@@ -155,6 +169,7 @@ final class OpenView {
     switch source {
     case .registry(let node): try node.store.checkFiles()
     case .log(_, _, let store): try store.checkFiles()
+    case .copy(let base): try base.store.checkFiles()
     case .peers, .proof: break
     }
   }
@@ -168,6 +183,7 @@ final class OpenView {
       switch source {
       case .registry(let node): try node.store.read(body)
       case .log(_, _, let store): try store.read(body)
+      case .copy(let base): try base.store.read(body)
       case .peers, .proof: try body()
       }
     }
@@ -201,6 +217,7 @@ final class OpenView {
       "--base KEY --peer HOST:PORT reads from another node",
     ]
     if case .log = source { hints[0] = "if `hdb-view apply` made the log, apply the same order again" }
+    if case .copy(let base) = source { hints[0] = base.fetching }
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
   }
 
@@ -221,6 +238,7 @@ final class OpenView {
   /// The definition of `--spec`, or else the one in the view. Call it while reading.
   ///
   /// - Parameter length: nil for the newest one, which reads all earlier records.
+  /// - Throws: ``UnknownSchema``.
   func specification(of state: ViewState, at length: UInt64? = nil, readsRecords: Bool = true) throws -> Specification {
     if let given { return given }
     if state.length == 0, !hasBegun {
@@ -229,19 +247,41 @@ final class OpenView {
       return assumed
     }
     let view = DatabaseView(state.log, initial: .registry)
-    do { return Specification(try length.map { try view.storedDefinition(at: $0) } ?? view.definition()) } catch let
-      error
-      as LogError
-    {
+    do {
+      if try view.definition().isBuiltIn { try requireRegistry(state) }
+      return Specification(try length.map { try view.storedDefinition(at: $0) } ?? view.definition())
+    } catch let error as LogError {
       // The first definition is the first record, and its key begins like that of every note.
       let first = try? Hyperbee(state.log).get(sequence: 1).key
-      guard readsRecords, first == nil || first?.first == 0xfb else { return .registry }
+      guard readsRecords, first == nil || first?.first == 0xfb else {
+        // Without the first record, a foreign view cannot be told from one with a definition.
+        if first != nil { try requireRegistry(state) }
+        return .registry
+      }
       // A node gets the blocks soon. A copy may have only those that a reader of a registry once needed.
       guard first == nil, case .log = source else { throw error }
+      try requireRegistry(state)
       Messages.warning(
         "the blocks that would hold a schema are not stored here: reading the view as that of a registry")
       return .registry
     }
+  }
+
+  /// Call it for a view without a definition.
+  private func requireRegistry(_ state: ViewState) throws {
+    switch source {
+    case .registry, .proof: return
+    case .log, .copy, .peers: if isRegistry || remote?.isOfNode == true { return }
+    }
+    let verdict = try RegistryEvidence(state.log).verdict(isVouchedFor: remote?.isVouchedFor == true)
+    if verdict == false { throw UnknownSchema(wasEmpty: wasEmpty) }
+    (isRegistry, wasEmpty) = (verdict == true, state.length <= 1)
+  }
+
+  /// The newest state, and the length that `--at` selects, for a view whose schema is unknown.
+  func rawState(at argument: LengthArgument?) throws -> (state: ViewState, length: UInt64) {
+    let state = try current()
+    return (state, try state.length(argument, nil))
   }
 
   /// False for a node that has not applied the first log entry of its base.
@@ -267,6 +307,7 @@ final class OpenView {
           state.writers = try writers(of: node)
         }
         return state
+      case .copy(let base): return try base.current()
       case .peers(let view): return try view.current(encryption)
       case .proof(let proof):
         return try ViewState(proof.key, signed: proof.log) { _ in throw ToolError(.usage, "a proof has no tree hashes")

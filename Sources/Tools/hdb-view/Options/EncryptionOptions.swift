@@ -18,8 +18,8 @@ struct EncryptionOptions: ParsableArguments {
 
   @Option(
     name: .customLong("view-name"),
-    help: ArgumentHelp("With --encryption-key: what the base calls the view.", valueName: "name"))
-  var viewName = RegistryView.name
+    help: ArgumentHelp("With --base: what the program calls the view, if that is not found.", valueName: "name"))
+  var viewName: String?
 
   func validate() throws {
     if file != nil, registry.base == nil { throw ValidationError("--encryption-key needs --base, the base key") }
@@ -31,6 +31,8 @@ struct EncryptionOptions: ParsableArguments {
     guard let manifest else {
       throw ToolError(.temporary, "the manifest of the view is not stored here", hint: "--peer asks a node for it")
     }
-    return BaseEncryption(encryptionKey: try file.key(), baseKey: base.key).view(viewName, manifest)
+    let key = try file.key()
+    let name = viewName ?? ViewIdentity(baseKey: base.key, encryptionKey: key).name(of: manifest) ?? RegistryView.name
+    return BaseEncryption(encryptionKey: key, baseKey: base.key).view(name, manifest)
   }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import RegistryCalls
+import SchemaToolKit
 import StoreToolKit
 import TransportToolKit
 
@@ -15,13 +16,17 @@ struct ViewOptions: ParsableArguments {
     completion: .directory)
   var spec: String?
 
+  @OptionGroup var hyperschema: HyperschemaOption
   @OptionGroup var encryption: EncryptionOptions
 
   /// The registry that `--base` names, unless that only serves to decrypt.
-  var registry: BaseOptions? { encryption.file == nil && encryption.registry.base != nil ? encryption.registry : nil }
+  var registry: BaseOptions? {
+    (encryption.file == nil || view == nil) && encryption.registry.base != nil ? encryption.registry : nil
+  }
 
   func validate() throws {
     if registry != nil, view != nil { throw ValidationError("--base finds the view by itself, so leave out --view") }
+    try hyperschema.validate(folder: spec, option: "--spec")
   }
 }
 

@@ -33,6 +33,8 @@ final class RemoteView {
   /// What a fresh read must show.
   private var leastLength: UInt64 = 0
   private var cut = Cut.none { didSet { if cut != oldValue { keptBlocks = nil } } }
+  /// Whether one of our nodes has proved the last state as that of its own database.
+  private(set) var isOfNode = false
   private var hasAskedForCut = false
   /// The blocks with the entries of the first state after the cut.
   private var keptBlocks: Set<UInt64>?
@@ -48,21 +50,31 @@ final class RemoteView {
     }
     // Ask the store first: finding the DHT may take a look-up of a name.
     let stored = peers.isEmpty ? (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing : .nothing
-    options = try fetching.options(location, isPast: isPast)
+    var options = try fetching.options(location, isPast: isPast)
+    (options.encryptionKey, options.viewName) = (try named.encryption.file?.key(), named.encryption.viewName)
+    self.options = options
     if let name = named.registry?.name {
       if stored == .base, try named.registry?.system == nil || dht.nodes().isEmpty { return nil }
       guard try !peers.isEmpty || !dht.nodes().isEmpty else {
+        if stored == .original { return nil }
         throw ToolError(
           .usage, "no node of the registry is named, and the store does not hold it",
           hint: "--peer HOST:PORT names one, and --dht NODES finds them")
       }
-      way = .proven(try RemoteRegistry(name, options))
+      let registry = try RemoteRegistry(name, options)
+      if stored == .original, try Self.unlessUnreachable(registry.find) == nil { return nil }
+      way = .proven(registry)
       return
     }
     guard try !peers.isEmpty || (stored == .nothing || stored == .copy) && !dht.nodes().isEmpty else { return nil }
-    do { way = try Self.way(to: key, options) } catch let failure as any ToolErrorConvertible
-      where stored == .copy && failure.toolError.status == .temporary
-    {
+    let find = { try Self.way(to: key, options) }
+    guard let found = try stored == .copy ? Self.unlessUnreachable(find) : find() else { return nil }
+    way = found
+  }
+
+  /// Nil, after a warning, if the copy in the store has to do.
+  private static func unlessUnreachable<R>(_ ask: () throws -> R) throws -> R? {
+    do { return try ask() } catch let failure as any ToolErrorConvertible where failure.toolError.status == .temporary {
       let error = failure.toolError
       Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
       for hint in error.hints { Messages.hint(hint) }
@@ -114,6 +126,9 @@ final class RemoteView {
     }
   }
 
+  /// Whether one of our nodes says so, of a view that is named by its key.
+  var isVouchedFor: Bool { registry == nil && view?.isOfNode == true }
+
   var registry: RemoteRegistry? { if case .proven(let registry) = way { registry } else { nil } }
 
   /// Lets a node make a fresh read, so that the next state has all that was signed before.
@@ -126,17 +141,22 @@ final class RemoteView {
 
   func current(_ encryption: EncryptionOptions) throws -> ViewState {
     let key: Fixed32
+    var cipher: (any BlockEncryption)?
     switch way {
     case .named(let named): (view, key, length) = (named, named.key, named.log().length)
     case .proven(let registry):
       let found = try registry.find()
       (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
-      cut = found.cut
+      (cut, isOfNode) = (found.cut, found.servers.contains { !found.unproven.contains($0) })
+      if let choice = found.choice, let manifest = view?.manifest() {
+        cipher = found.state.cipher(of: choice, manifest)
+      }
     }
     guard length >= exchange(&leastLength, with: 0) else {
       throw ToolError(.temporary, "the nodes give an older state of the view than one of them has confirmed")
     }
-    let (view, cipher) = (view, try view.flatMap { try encryption.cipher($0.manifest()) })
+    let view = view
+    cipher = try cipher ?? view.flatMap { try encryption.cipher($0.manifest()) }
     let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
     var state = try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
       try view?.treeHash(at: $0) ?? MerkleTree().hash
