@@ -70,7 +70,7 @@ package struct BaseCores {
     guard let newest else { return lengths }
     lengths[newest.core] = newest.length
     for view in newest.info.views { lengths[view.key] = view.length }
-    for key in newest.manifest.linked ?? [] { lengths[key] = 1 }
+    if let key = newest.manifest.linked?.first { lengths[key] = 1 }
     return lengths
   }
 
@@ -127,7 +127,7 @@ package struct BaseCores {
     guard core.role != .view, cursor.hasMore(in: log), let manifest = log.manifest else { return }
     if core.role == .encryption { return try readEntropies(log, isReferenced: core.isReferenced) }
     if core.role == .system {
-      for key in manifest.linked ?? [] { add(key, .encryption, isReferenced: core.isReferenced) }
+      if let key = manifest.linked?.first { add(key, .encryption, isReferenced: core.isReferenced) }
     }
     let plain = DecryptedLog(
       log, core.role == .writer ? keys.writer(core.key, manifest) : keys.view(SystemView.name, manifest))

@@ -217,7 +217,7 @@ final class OpenView {
       "--base KEY --peer HOST:PORT reads from another node",
     ]
     if case .log = source { hints[0] = "if `hdb-view apply` made the log, apply the same order again" }
-    if case .copy(let base) = source { hints[0] = base.fetching }
+    if case .copy(let base) = source { hints[0] = base.fetching + ", unless the peers have compacted that part" }
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
   }
 
