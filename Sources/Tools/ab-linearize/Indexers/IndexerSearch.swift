@@ -30,16 +30,29 @@ struct IndexerSearch {
     guard let bootstrap = try bootstrap else { return .unknown(missing: []) }
     if systemKeys.all.count == 1 { return .known([IndexerEpoch(indexers: [bootstrap])]) }
     // The copy may lack blocks.
-    if let epochs = systemKeys.newest.flatMap({ try? logs.system($0, of: bootstrap)?.epochs() }) {
+    if let epochs = newestCopy(of: bootstrap).flatMap({ try? logs.system($0, of: bootstrap)?.epochs() }) {
       return .known(epochs)
     }
     if OperationNames.beginsWithSchema(logs.inputs) || count(where: isOnlyOfDatabases) > 0 {
       return try epochs(MemberBase(bootstrap: bootstrap))
     }
-    guard let newest = systemKeys.newest else { return .unknown(missing: []) }
-    if let epochs = try replay(bootstrap, newest) { return .known(epochs) }
-    let encryptionCore = logs.encryption == nil ? nil : logs.manifest(newest)?.linked?.first
-    return .unknown(missing: [newest] + [encryptionCore].compactMap(\.self))
+    let newest = systemKeys.newest
+    if !newest.isEmpty, let epochs = try replay(bootstrap, newest) { return .known(epochs) }
+    let linked = logs.encryption == nil ? [] : newest.compactMap { logs.manifest($0)?.linked?.first }
+    return .unknown(missing: newest.sorted() + Set(linked).sorted())
+  }
+
+  /// The latest of the system cores that may be the newest; nil unless the logs have them all.
+  func newestCopy(of bootstrap: Fixed32) -> Fixed32? {
+    var found: [(key: Fixed32, rank: (UInt64, UInt64, UInt64))] = []
+    for key in systemKeys.newest {
+      guard let info = try? logs.system(key, of: bootstrap)?.state()?.info, let log = try? logs.storedLog(key) else {
+        return nil
+      }
+      // A new core begins with all blocks of the one before it, unless the indexers were replaced by force.
+      found.append((key, (info.encryptionLength, log.length, logs.manifest(key)?.prologue?.length ?? 0)))
+    }
+    return found.max { $0.rank < $1.rank }?.key
   }
 
   private func epochs(_ members: MemberBase) throws -> KnownIndexers {
@@ -68,19 +81,20 @@ struct IndexerSearch {
   }
 
   /// Applies the nodes as those of a registry, until all changes of members are final.
-  private func replay(_ bootstrap: Fixed32, _ newest: Fixed32) throws -> [IndexerEpoch]? {
+  private func replay(_ bootstrap: Fixed32, _ newest: Set<Fixed32>) throws -> [IndexerEpoch]? {
     let count = count(where: MemberOperations.contains)
     guard count > 0 else { return nil }
     let application = MemberOperations()
     do {
       var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
       try replayed.run { base in
-        guard base.systemKey == newest, application.applied.count == count, base.info.pendingIndexers.isEmpty else {
+        guard newest.contains(base.systemKey), application.applied.count == count, base.info.pendingIndexers.isEmpty
+        else {
           return false
         }
         return try base.info.indexers.map(\.key) == base.status().indexers
       }
-      guard replayed.systemKeys.contains(newest) else { return nil }
+      guard replayed.systemKeys.isSuperset(of: newest) else { return nil }
       return try replayed.base.indexerEpochs()
     } catch {
       // For example, the manifest of a writer is missing.

@@ -17,10 +17,8 @@ struct SystemKeys {
 
   var all: Set<Fixed32> { Set(lists.values.joined()) }
 
-  /// The core that no writer has replaced by another; nil unless there is exactly one.
-  var newest: Fixed32? {
-    let left = Set(lists.values.flatMap { $0.dropLast() })
-    let last = Set(lists.values.compactMap(\.last)).subtracting(left)
-    return last.count == 1 ? last.first : nil
+  /// The cores that no writer has replaced by another. There are several if the writers that went on have skipped one.
+  var newest: Set<Fixed32> {
+    Set(lists.values.compactMap(\.last)).subtracting(lists.values.flatMap { $0.dropLast() })
   }
 }

@@ -34,7 +34,7 @@ final class CopiedBase {
     var index = 0
     func addMembers() -> Bool {
       // The copy may lack blocks.
-      let listed = systemKeys.newest.flatMap { try? members($0) } ?? []
+      let listed = systemKeys.newest.sorted().flatMap { (try? members($0)) ?? [] }
       found += listed.filter { known.insert($0).inserted }
       return index < found.count
     }

@@ -47,12 +47,14 @@ struct ToldStatus {
         .negative, "the log of the bootstrap writer is missing",
         hint: "it is the log whose first log entry refers to no other one")
     }
-    if let newest = keys.newest, let status = ToldStatus.replay(logs, bootstrap, newest) {
+    if !keys.newest.isEmpty, let status = ToldStatus.replay(logs, bootstrap, keys.newest) {
       (self.status, unknown) = (status, [])
       return
     }
     let indexers = try search.find()
-    let state = indexers.isUnknown ? nil : keys.newest.flatMap { CopiedState(logs, system: $0, of: bootstrap) }
+    let state =
+      indexers.isUnknown
+      ? nil : search.newestCopy(of: bootstrap).flatMap { CopiedState(logs, system: $0, of: bootstrap) }
     let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
     var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
     status.isEncrypted = logs.encryption != nil
@@ -65,7 +67,7 @@ struct ToldStatus {
     unknown = lacking ?? (indexers.isUnknown ? [.indexers] : hasValues ? [.views] : [])
   }
 
-  private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Fixed32) -> AutobaseStatus? {
+  private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Set<Fixed32>) -> AutobaseStatus? {
     let plain = ClosureApplication(views: [ApplySession.defaultView]) { nodes, host in
       try host.view(ApplySession.defaultView).append(nodes.map(\.value))
     }
@@ -75,7 +77,7 @@ struct ToldStatus {
       do {
         var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
         try replayed.run()
-        guard replayed.systemKeys.contains(newest) else { continue }
+        guard replayed.systemKeys.isSuperset(of: newest) else { continue }
         if try replayed.base.agreesWithSigners() == true { return try replayed.base.status() }
       } catch {
         // The rule does not fit, or the manifest of a writer is missing.
