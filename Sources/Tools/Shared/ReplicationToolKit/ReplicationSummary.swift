@@ -102,6 +102,10 @@ extension ReplicationJob {
         .negative, "no peer has or shares the base",
         hint: "check its key; the nodes of a private database share it only with a key that they know, see --identity")
     }
+    if parts.allSatisfy({ $0.log.length == 0 }) {
+      throw ToolError(
+        .negative, "the peers have no log entry of the base", hint: "a new base has none until its first write")
+    }
     if let shortfall = summary.shortfall {
       throw ToolError(
         .negative, shortfall,

@@ -27,6 +27,11 @@ struct MoreWait {
       text: "blocks of \(KeyIdentifier.encode(log)) up to \(length), which \(wholeCopy(base)) fetches")
   }
 
+  /// A log cannot be read past a block that a copy lacks, as after a compaction.
+  static func hole(at block: UInt64, in log: String) -> MoreWait {
+    MoreWait(name: "copy", text: "block \(block) of \(log); this is the state before it, which may be long past")
+  }
+
   /// Log entries are final, but the copy of the system core does not have them.
   static func signedState(base: Fixed32) -> MoreWait {
     MoreWait(

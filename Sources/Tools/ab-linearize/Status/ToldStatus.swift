@@ -25,6 +25,7 @@ struct ToldStatus {
     }
     var keys = SystemKeys()
     var messages: [WriterMessages] = []
+    var holes: [MoreWait] = []
     for log in logs.inputs {
       var list: [OplogMessage] = []
       for seq in 0..<log.length {
@@ -34,6 +35,9 @@ struct ToldStatus {
         list.append(message)
       }
       messages.append(WriterMessages(key: log.key, messages: list))
+      if case let seq = UInt64(list.count), seq < log.length, (try? log.block(at: seq)) == nil {
+        holes.append(.hole(at: seq, in: logs.text(log.key)))
+      }
     }
     let search = IndexerSearch(logs: logs, systemKeys: keys)
     guard let bootstrap = try search.bootstrap else {
@@ -48,12 +52,12 @@ struct ToldStatus {
         hint: "it is the log whose first log entry refers to no other one")
     }
     if !keys.newest.isEmpty, let status = ToldStatus.replay(logs, bootstrap, keys.newest) {
-      (self.status, unknown) = (status, [])
+      (self.status, unknown) = (status, holes)
       return
     }
     let indexers = try search.find()
     let state =
-      indexers.isUnknown
+      indexers.isUnknown || !holes.isEmpty
       ? nil : search.newestCopy(of: bootstrap).flatMap { CopiedState(logs, system: $0, of: bootstrap) }
     let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
     var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
@@ -64,7 +68,7 @@ struct ToldStatus {
     self.status = status
     // Without values, all views are empty.
     let hasValues = messages.contains { $0.messages.contains { $0.value != nil } }
-    unknown = lacking ?? (indexers.isUnknown ? [.indexers] : hasValues ? [.views] : [])
+    unknown = lacking ?? holes + (indexers.isUnknown ? [.indexers] : hasValues ? [.views] : [])
   }
 
   private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Set<Fixed32>) -> AutobaseStatus? {

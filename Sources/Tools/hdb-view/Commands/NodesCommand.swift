@@ -1,4 +1,6 @@
 import ArgumentParser
+import Autobase
+import StoreToolKit
 import ToolKit
 import TransportToolKit
 import VerifiedReader
@@ -13,9 +15,12 @@ struct NodesCommand: ParsableCommand {
 
   func run() throws {
     guard let name = registry.name else { throw ToolError(.usage, "--base is needed: the base key") }
-    let nodes = try RemoteRegistry(name, peers.fetching.options(nil, isPast: false)).servers()
+    let registry = try RemoteRegistry(name, peers.fetching.options(nil, isPast: false))
     let output = Output.standard()
-    for node in nodes { try output.line("\(node)") }
+    do { for node in try registry.servers() { try output.line("\(node)") } } catch let error as UnreadableBase {
+      // The usual hint names an option that this command lacks.
+      throw ToolError(.incompatible, error.toolError.message, hint: "only the nodes of a database can be listed")
+    }
     try output.flush()
   }
 }

@@ -9,7 +9,9 @@ struct UnknownSchema: ToolErrorConvertible {
   let wasEmpty: Bool
 
   var toolError: ToolError {
-    ToolError(.usage, Self.cause, hints: [Self.naming, "`hdb-view scan --raw` prints its keys and values as bytes"])
+    ToolError(
+      .usage, Self.cause,
+      hints: [Self.naming, "scan, with the same options for the view, prints its keys and values as bytes"])
   }
 
   /// Says why a command prints something else than records.

@@ -59,7 +59,7 @@ final class RemoteView {
         if stored == .original { return nil }
         throw ToolError(
           .usage, "no node of the registry is named, and the store does not hold it",
-          hint: "--peer HOST:PORT names one, and --dht NODES finds them")
+          hint: "--peer HOST:PORT names one, and --dht NODES finds them; `hc-log replicate --whole-base` makes a copy")
       }
       let registry = try RemoteRegistry(name, options)
       if stored == .original, try Self.unlessUnreachable(registry.find) == nil { return nil }

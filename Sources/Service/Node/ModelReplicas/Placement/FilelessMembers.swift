@@ -6,7 +6,7 @@ import NodeCore
 /// The indexers that run another program, when the other members are too few for the replicas of a version.
 ///
 /// Such a member has written to its log, has never sent a heartbeat, and was confirmed instead (ADR 22). A hypertools
-/// node is not mistaken for one: its last heartbeat counts while it is down, and it is in doubt until its first one.
+/// node looks the same only if it was confirmed by hand and has met no other node: its last heartbeat counts while it is down.
 struct FilelessMembers: CustomStringConvertible {
   private let voters: [Fixed32]
   private let needed: Int
@@ -31,10 +31,12 @@ struct FilelessMembers: CustomStringConvertible {
 
   var description: String {
     let keys = voters.map { KeyIdentifier.encode($0) }
-    let (subject, vote) = keys.count == 1 ? ("runs", "its vote") : ("run", "the vote of each")
+    let (subject, vote) =
+      keys.count == 1
+      ? ("has sent no heartbeat, so it", "its vote") : ("have sent no heartbeat, so each", "the vote of each")
     return "a version needs \(needed) replicas, but can get only \(possible): \(keys.joined(separator: ", ")) "
-      + "\(subject) another program, such as a JavaScript member, which keeps no files; add members with --drives "
-      + "until they are the majority, or take away "
+      + "\(subject) runs another program, such as a JavaScript member, which keeps no files, or was never connected "
+      + "to a node; add members with --drives until they are the majority, or take away "
       + "\(vote) with `registry-admin add-writer --no-vote \(keys.count == 1 ? keys[0] : "KEY")`"
   }
 }
