@@ -42,7 +42,12 @@ struct ToldStatus {
     let search = IndexerSearch(logs: logs, systemKeys: keys)
     guard let bootstrap = try search.bootstrap else {
       for log in logs.inputs {
-        guard log.length > 0, let block = try? log.block(at: 0) else { continue }
+        guard log.length > 0 else { continue }
+        guard let block = try? log.block(at: 0) else {
+          throw ToolError(
+            .negative, "block 0 of \(logs.text(log.key)) is not stored here",
+            hints: [logs.wholeCopyCommand.map { "\($0) completes the copy" }].compactMap(\.self))
+        }
         do { _ = try OplogMessage(decoding: block) } catch {
           throw UnreadMessage(log: logs.text(log.key), seq: 0, error, isDecrypted: logs.encryption != nil)
         }
@@ -61,6 +66,9 @@ struct ToldStatus {
       ? nil : search.newestCopy(of: bootstrap).flatMap { CopiedState(logs, system: $0, of: bootstrap) }
     let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
     var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
+    for (index, log) in messages.enumerated() {
+      status.writers[index].orderedLength = min(status.writers[index].orderedLength, UInt64(log.messages.count))
+    }
     status.isEncrypted = logs.encryption != nil
     // While the indexers are unknown, so is which of them must write.
     if indexers.isUnknown || state?.hasOpenValues(in: order, messages) == false { status.wait = .nothing }
