@@ -496,8 +496,8 @@ let package = Package(
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
       ], path: "Tests/Released",
       exclude: [
-        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "README.md", "functions", "list",
-        "record",
+        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "README.md", "functions",
+        "list", "record",
       ],
       packageAccess: false, swiftSettings: settings),
   ],

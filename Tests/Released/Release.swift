@@ -6,7 +6,7 @@ struct Release: CustomTestStringConvertible, Sendable {
   /// The commit.
   let name: String
 
-  static let all = ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e"].map(Release.init)
+  static let all = ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05"].map(Release.init)
 
   var testDescription: String { name }
 
