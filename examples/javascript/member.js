@@ -34,17 +34,75 @@ function fail (reason) {
 async function insistOn (jump) {
   Object.assign(jump, { minimum: 1, timeout: 30000 })
   await jump.upgrade()
+  if (jump.base.closing) return
   if (jump.failed || jump.length === 0) fail('no peer sent the state of --system; see `registry-admin key system`')
 }
 
 /**
- * Starts a node by the options of a command line, and prints its keys and the signed state.
+ * A log grows only by a proof from its present length, and a compaction can delete the hashes for that proof. Each
+ * peer says whether it has them, for the length that the peer has heard of last. Hypercore then just waits.
+ *
+ * @param {any} session of a log
+ * @returns {boolean} whether some peers have more of the log, and each of those peers has said that it lacks the proof
+ */
+function isCutOff ({ core, peers }) {
+  // The length of a view's session includes blocks that are not signed yet.
+  const length = core?.state?.length ?? 0
+  /** @type {any[]} */
+  const ahead = peers.filter((/** @type {any} */ peer) => !peer.remoteSynced || peer.remoteLength > length)
+  return length > 0 && ahead.length > 0 && ahead.every((peer) => peer.lengthAcked === length && !peer.remoteCanUpgrade)
+}
+
+/**
+ * If the indexers have changed, Autobase may first jump to the end of a former system core. That fails if a compaction
+ * has deleted its blocks. Autobase then refuses all jumps for five minutes, and never repeats the jump to the new core.
+ *
+ * @param {any} base
+ */
+function retryJump (base) {
+  const key = base._applyState?.systemUpgrade
+  if (!key || !base.fastForwardFailedAt || base.isFastForwarding()) return
+  base.fastForwardFailedAt = 0
+  base._queueStaticFastForward(key)
+}
+
+/**
+ * A peer with the hashes may connect a little later than the others. So a node counts as cut off only after 15 seconds
+ * in which a log that the node needs was cut off, and the signed state stood still.
+ *
+ * @param {Database} database
+ * @param {(database: Database) => void} onCutOff called once each time that this happens
+ */
+function watch (database, onCutOff) {
+  const { base } = database
+  let [signed, stillChecks, cutChecks] = [-1, 0, 0]
+  const timer = setInterval(() => {
+    if (base.closing) return clearInterval(timer)
+    const view = database.view.core
+    const logs = [base.core, view, ...[...base.activeWriters].map((writer) => writer.core)]
+    if (signed !== view.signedLength) [signed, stillChecks, cutChecks] = [view.signedLength, 0, 0]
+    // A node does not vote while it jumps, so the tries are five seconds apart.
+    if (++stillChecks % 10 === 0) retryJump(base)
+    cutChecks = logs.some(isCutOff) ? cutChecks + 1 : 0
+    if (cutChecks === 30) onCutOff(database)
+  }, 500)
+}
+
+function warnOfCut () {
+  console.error(`member: warning: this node cannot catch up: its peers lack the hashes from before their compaction
+member: hint: add a --peer that has kept the hashes, or replace this member by a new member with another --storage`)
+}
+
+/**
+ * Starts a node by the options of a command line, and prints its keys and the signed state. Closing the database ends
+ * the node's connections.
  *
  * @param {string[]} args
  * @param {(line: string) => void} [say]
+ * @param {(database: Database) => void} [onCutOff] called when no connected peer can bring the storage up to date
  * @returns {Promise<Database>}
  */
-async function start (args, say = console.log) {
+async function start (args, say = console.log, onCutOff = warnOfCut) {
   const [one, many] = [{ type: 'string' }, { type: 'string', multiple: true }]
   const options = { storage: one, bootstrap: one, listen: one, programs: one, system: one, peer: many }
   const { values } = parseArgs({ args, options: { ...options, 'add-writer': many, help: { type: 'boolean' } } })
@@ -71,11 +129,16 @@ async function start (args, say = console.log) {
   say(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
   say(`server ${keys.encode(keyPair.publicKey)}`)
 
+  const connections = new Set()
+  base.on('close', () => connections.forEach((connection) => connection.destroy()))
   /** @type {(isInitiator: boolean, socket: any, key?: Uint8Array) => void} */
   const replicate = (isInitiator, socket, key) => {
     const connection = new SecretStream(isInitiator, socket.setNoDelay(), { keyPair })
+    connections.add(connection)
+    connection.on('close', () => connections.delete(connection))
     connection.on('error', (/** @type {Error} */ error) => console.error(`member: ${error.message}`))
     connection.on('connect', () => {
+      if (base.closing) return connection.destroy()
       if (key && !connection.remotePublicKey.equals(key)) return connection.destroy(new Error('Wrong peer key'))
       connection.setKeepAlive(5000)
       base.replicate(connection)
@@ -83,6 +146,7 @@ async function start (args, say = console.log) {
   }
   /** @param {ReturnType<typeof address>} peer */
   const connect = (peer) => {
+    if (base.closing) return
     const socket = net.connect(peer.port, peer.host)
     socket.on('close', () => setTimeout(connect, 1000, peer))
     replicate(true, socket, peer.key)
@@ -91,6 +155,7 @@ async function start (args, say = console.log) {
   if (values.listen) {
     const { host, port } = address(values.listen)
     const server = net.createServer((/** @type {any} */ socket) => replicate(false, socket)).on('error', fail)
+    base.on('close', () => server.close())
     server.listen(port, host, () => {
       say(`listening ${keys.encode(keyPair.publicKey)}@${values.listen.replace(/\d+$/, server.address().port)}`)
     })
@@ -98,11 +163,13 @@ async function start (args, say = console.log) {
 
   let last = ''
   // No event tells of a signature that arrives later than its state.
-  setInterval(() => {
+  const timer = setInterval(() => {
+    if (base.closing) return clearInterval(timer)
     const { key, signedLength } = database.view.core
     const line = `signed ${keys.encode(key)} ${signedLength}`
     if (line !== last) say(last = line)
   }, 500)
+  watch(database, onCutOff)
   for (const key of values['add-writer'] ?? []) await database.append('add-writer', keys.decode(key))
   return database
 }
