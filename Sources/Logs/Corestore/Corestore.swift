@@ -56,7 +56,7 @@ public import HypercoreCrypto
 /// | `meta(key, value)` | store-wide values; `primary_key_check` = `H[primary key]("hypertools primary key")`; `earlier_key` the same for a primary key that is older than the database; `place` identifies the database file and its folder; `namespace_<hash in hex>` the name of a namespace: the hash of its parent, then its name |
 /// | `cores(id, discovery_key, key, manifest, public_key, frozen, area)` | one for each core; `manifest` encoded, NULL until it is known; `public_key` of the key pair that writes it here; `area` of its default state |
 /// | `aliases(namespace, name, core)` | names |
-/// | `areas(id, core, name, dependency_area, dependency_length, fork, length, byte_length, root_hash, signature, timestamp, contiguous_length, remote_contiguous_length)` | one for each state of a core: `name` is NULL for the default state, else that of a draft; a draft shares the first `dependency_length` blocks of `dependency_area`; the rest is its head |
+/// | `areas(id, core, name, dependency_area, dependency_length, fork, length, byte_length, root_hash, signature, timestamp, contiguous_length, remote_contiguous_length)` | one for each state of a core: `name` is NULL for the default state, else that of a draft; a draft, or a former view, shares the first `dependency_length` blocks of `dependency_area`; the rest is its head |
 /// | `blocks(id, nodes, value)` | `id` = area · 2^40 + block index; `value` the block, NULL when it is not in the database; `nodes` the tree nodes with this block as their right-most leaf, by depth, the leaf first, 40 bytes each: size (8 bytes, little endian), hash (32 bytes); all zero, or missing at the end, when a node is not stored |
 /// | `files(id, count, path, offset, block_size, size, modified)` | `count` blocks from `id` on that lie in a file, from `offset` on, each of `block_size` bytes except the last one of the file; `path` is absolute, or relative to the store for files in the folder around it; `size` and `modified` (nanoseconds) are those of the complete file, NULL while it arrives |
 /// | `user_data(area, key, value)` | small values by text key |
@@ -64,7 +64,8 @@ public import HypercoreCrypto
 ///
 /// A block in a file is used only if it has its hash; otherwise it counts as missing.
 ///
-/// The blocks of a draft below `dependency_length` are stored in the area on which it depends. Ids are never reused.
+/// The blocks of a state below `dependency_length` are stored in the area on which it depends. Ids are never reused, but two
+/// cores can exchange their default areas (docs/internals/adr/0057).
 /// Node i is in the row of block (right-most leaf of i) / 2, at byte (depth of i) · 40.
 ///
 /// ## Durability

@@ -89,6 +89,8 @@ public final class Hypercore {
   /// Called once for each cleared range, after the commit and before its events. Only sessions with ``onEvent`` receive
   /// it.
   public var onClear: ((Range<UInt64>) -> Void)?
+  /// Called like ``onClear`` with a range that contains all blocks which a commit has stored other than by appending.
+  package var onFill: ((Range<UInt64>) -> Void)?
   private(set) var isClosed = false
 
   init(
@@ -147,12 +149,12 @@ public final class Hypercore {
 
   /// The newest default state of the core, even if this session is on a draft or snapshot.
   var mainState: LogState {
-    get throws { try context.mainContext.state(core.record.area) }
+    get throws { try context.mainContext.defaultState(of: id) }
   }
 
   /// The same for callers that may have no transaction. It begins one only if the store has changed.
   private var newestMainState: LogState? {
-    context.mainContext.loadedState(core.record.area) ?? (try? context.mainContext.read { try mainState })
+    context.mainContext.loadedState(of: id) ?? (try? context.mainContext.read { try mainState })
   }
 
   /// Number of blocks.
@@ -168,15 +170,8 @@ public final class Hypercore {
   public var contiguousLength: UInt64 {
     refresh()
     let context = context.mainContext
-    if let main = context.loadedState(core.record.area), main.area.contiguousLength >= main.length {
-      return main.length
-    }
-    let found = try? context.read {
-      let main = try mainState
-      let end = main.area.contiguousLength
-      return min(main.length, end < main.length ? try context.storage.endInFiles(from: end, in: main.id) : end)
-    }
-    return found ?? 0
+    if let main = context.loadedState(of: id), main.area.contiguousLength >= main.length { return main.length }
+    return (try? context.read { try mainState.contiguousLength() }) ?? 0
   }
   /// Number of leading blocks that some peer is known to store.
   public var remoteContiguousLength: UInt64 {
@@ -195,7 +190,7 @@ public final class Hypercore {
     refresh()
     if let frozen { return min(frozen.tree.length, frozen.compatibleLength) }
     if let atomBase { return min(atomBase, state.length) }
-    return state.area.dependency?.length ?? state.length
+    return name == nil ? state.length : state.area.dependency?.length ?? state.length
   }
   /// In an atom, the number of leading blocks that are the same in the log outside.
   var atomBase: UInt64? { context.sharedLengthInAtom(state.id) }
@@ -293,6 +288,7 @@ public final class Hypercore {
     isClosed = true
     onEvent = nil
     onClear = nil
+    onFill = nil
   }
 }
 

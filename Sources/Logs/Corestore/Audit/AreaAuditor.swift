@@ -17,7 +17,7 @@ struct AreaAuditor {
   /// - Parameter draft: the draft to check; nil for the default state.
   func audit(_ draft: Area?, _ onBlocks: (UInt64) -> Void) throws -> LogAudit {
     var result = LogAudit(key: record.key, draft: draft?.name, length: draft?.head.length ?? 0)
-    guard let area = try draft ?? rows.storage.area(record.area) else {
+    guard let area = try draft ?? rows.storage.defaultArea(of: record) else {
       result.damage = [.init(text: "its head is not stored")]
       return result
     }

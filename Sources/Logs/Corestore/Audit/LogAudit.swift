@@ -31,7 +31,7 @@ public struct LogAudit: Sendable, Equatable {
 extension Corestore {
   /// Number of blocks of a log, even if it is too damaged to be opened.
   public func length(of record: CoreRecord) throws -> UInt64 {
-    try read { try context.storage.area(record.area)?.head.length ?? 0 }
+    try read { try context.storage.defaultArea(of: record)?.head.length ?? 0 }
   }
 
   /// Hashes the stored blocks of a log again, and those of its drafts that they do not share with it.

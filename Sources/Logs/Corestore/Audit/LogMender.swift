@@ -21,7 +21,7 @@ struct LogMender {
   }
 
   mutating func run() throws {
-    guard let area = try storage.area(record.area) else { return repair.isHeadSigned = false }
+    guard let area = try storage.defaultArea(of: record) else { return repair.isHeadSigned = false }
     let verifier = Verifier(key: record.key, manifest: try record.manifest.map { try Manifest(decoding: $0) })
     let found = try mend(area) { verifier.accepts($0, signature: area.head.signature) }
     guard found != nil || area.head.length == 0 else { return repair.isHeadSigned = false }
@@ -91,7 +91,7 @@ struct LogMender {
   /// Deletes the blocks below a node and the nodes between them. Keeps the node itself, and the higher nodes that are
   /// stored in the row of the last block.
   private func removeEntries(below node: TreeNode, in area: AreaID) throws {
-    let range = FlatTree.entries(below: node.index)
+    let range = FlatTree.blocks(below: node.index)
     let above = try FlatTree.nodes(ofEntry: range.upperBound - 1)
       .filter { FlatTree.depth($0) >= FlatTree.depth(node.index) }
       .compactMap { try storage.node($0, in: area) }

@@ -57,6 +57,8 @@ extension SQLiteStorage {
   /// Empties a log, as if no block had been fetched yet. Keeps the user data.
   fileprivate func empty(_ record: CoreRecord) throws {
     for draft in try drafts(of: record.id) { try deleteArea(draft.id) }
+    // Former views have no blocks without this log.
+    for borrower in try dependents(of: record.area) { try core(borrower.core).map(empty) }
     try deleteEntries(0..<BlockID.limit, in: record.area)
     let head = Head.empty
     let hash = head.rootHash.description

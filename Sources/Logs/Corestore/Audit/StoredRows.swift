@@ -75,3 +75,8 @@ final class StoredRows {
     }
   }
 }
+
+extension Storage {
+  /// The default area of a core, which may have moved since its record was read (ADR 57).
+  func defaultArea(of record: CoreRecord) throws -> Area? { try area(core(record.id)?.area ?? record.area) }
+}

@@ -25,7 +25,7 @@ struct TreeMender {
 
   /// All lost blocks, as ascending ranges without gaps between neighbours.
   var lostRanges: [Range<UInt64>] {
-    let lost = lostBlocks.map { $0..<$0 + 1 } + lostSubtrees.map { FlatTree.entries(below: $0.index) }
+    let lost = lostBlocks.map { $0..<$0 + 1 } + lostSubtrees.map { FlatTree.blocks(below: $0.index) }
     return lost.sorted { $0.lowerBound < $1.lowerBound }.joiningNeighbours()
   }
 
@@ -50,7 +50,7 @@ struct TreeMender {
 
   /// Checks the subtree below a correct node.
   mutating func mend(_ node: TreeNode) throws {
-    guard FlatTree.entries(below: node.index).overlaps(blocks) else { return }
+    guard FlatTree.blocks(below: node.index).overlaps(blocks) else { return }
     if try rows.node(at: node.index) != node { nodes.append(node) }
     guard let left = FlatTree.leftChild(node.index), let right = FlatTree.rightChild(node.index) else {
       let index = node.index / 2
@@ -103,8 +103,4 @@ struct TreeMender {
 
   /// The parent of two nodes. Nil when a damaged node has an impossible size.
   private func above(_ a: TreeNode, _ b: TreeNode) -> TreeNode? { try? TreeNode(parentOf: a, untrusted: b) }
-}
-
-extension FlatTree {
-  static func entries(below index: UInt64) -> Range<UInt64> { leftSpan(index) / 2..<rightSpan(index) / 2 + 1 }
 }

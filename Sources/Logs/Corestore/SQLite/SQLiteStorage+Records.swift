@@ -230,3 +230,16 @@ extension SQLiteStorage {
     try sql.deleteArea.run()
   }
 }
+
+extension SQLiteStorage: AreaExchange {
+  package func exchangeDefaultAreas(of first: CoreRecord, and second: CoreRecord) throws {
+    willWrite()
+    for (core, area) in [(first.id, second.area), (second.id, first.area)] {
+      try database.execute(
+        """
+        UPDATE cores SET area = \(area.rawValue) WHERE id = \(core.rawValue);
+        UPDATE areas SET core = \(core.rawValue) WHERE id = \(area.rawValue)
+        """)
+    }
+  }
+}

@@ -61,10 +61,10 @@ final class Statements {
 
     block = try prepare("SELECT value FROM blocks WHERE id = ?")
     blockAndNodes = try prepare("SELECT value, nodes FROM blocks WHERE id = ?")
-    hasBlock = try prepare("SELECT 1 FROM blocks WHERE id = ? AND value IS NOT NULL")
-    blockIndexes = try prepare(
-      "SELECT id FROM blocks WHERE id >= ? AND id < ? AND value IS NOT NULL ORDER BY id LIMIT ?")
     // `value IS NULL` would read the whole value.
+    hasBlock = try prepare("SELECT 1 FROM blocks WHERE id = ? AND typeof(value) != 'null'")
+    blockIndexes = try prepare(
+      "SELECT id FROM blocks WHERE id >= ? AND id < ? AND typeof(value) != 'null' ORDER BY id LIMIT ?")
     entries = try prepare("SELECT id, typeof(value) = 'null' FROM blocks WHERE id >= ? AND id < ? ORDER BY id")
     nodes = try prepare("SELECT nodes FROM blocks WHERE id = ?")
     nodesOfRange = try prepare("SELECT id, nodes FROM blocks WHERE id >= ? AND id < ? ORDER BY id")

@@ -194,7 +194,7 @@ public struct Audit: Sendable {
     if let left, let right {
       let parent = try? TreeNode(parentOf: left, untrusted: right)
       if parent != node { add(.node(index: index)) }
-    } else if let stored = left ?? right, !earlierRoots.contains(stored) {
+    } else if let stored = left ?? right, !earlierRoots(within: index).contains(stored) {
       add(.missingNode(index: left == nil ? leftIndex : rightIndex))
     } else {
       return try descend(index, nodes, block, firstBlock)
@@ -221,13 +221,19 @@ public struct Audit: Sendable {
   ) throws {
     let end = FlatTree.rightSpan(index) / 2 + 1
     var position = FlatTree.leftSpan(index) / 2
-    for root in earlierRoots
+    for root in earlierRoots(within: index)
     where root.index != index && FlatTree.contains(index, root.index) && FlatTree.leftSpan(root.index) / 2 >= position {
       try skip(position..<FlatTree.leftSpan(root.index) / 2, firstBlock)
       try check(root, at: root.index, nodes, block, firstBlock)
       position = FlatTree.nextLeaf(root.index) / 2
     }
     try skip(position..<end, firstBlock)
+  }
+
+  /// The roots of shorter heads that begin below a node.
+  private func earlierRoots(within index: UInt64) -> ArraySlice<TreeNode> {
+    let start = earlierRoots.firstPosition { FlatTree.leftSpan($0.index) >= FlatTree.leftSpan(index) }
+    return earlierRoots[start...].prefix { FlatTree.leftSpan($0.index) <= FlatTree.rightSpan(index) }
   }
 
   /// Skips blocks whose nodes are not stored, because they cannot be checked.

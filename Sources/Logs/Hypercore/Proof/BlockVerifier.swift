@@ -115,7 +115,7 @@ public final class BlockVerifier {
     let computed = try RangeProof.check(
       section.blocks, from: section.first, with: section.proof, in: state.tree(at: length))
     try store()
-    let (nodes, stored) = (computed + section.proof, Set(try state.storage.nodeIndexes(range, in: state.id)))
+    let (nodes, stored) = (computed + section.proof, Set(try state.nodeIndexes(range)))
     for node in nodes where !range.contains(FlatTree.rightSpan(node.index) / 2) || stored.contains(node.index) {
       guard try state.node(at: node.index) ?? node == node else { return false }
     }

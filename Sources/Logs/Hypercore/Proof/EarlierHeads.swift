@@ -16,14 +16,12 @@ internal import ByteCoding
 struct EarlierHeads: Hashable, Sendable {
   struct Head: Hashable, Sendable {
     var length: UInt64
-    /// The signature of the head. Nil for a log that is exactly its prologue.
+    /// The signature of the head. Nil for a log that is exactly its prologue, and for a head of the core that the log
+    /// continues. Such a head proves nothing here, and only tells which blocks still need a proof.
     var signature: [UInt8]?
   }
 
   static let userDataKey = "hypertools/earlier-heads"
-  /// The most heads that are kept. Beyond it the shortest ones are dropped. Their blocks can then not be proven to
-  /// peers until the nodes between arrive.
-  static let limit = 32
 
   /// The fork of the log when the heads were stored. They are invalid for any other fork.
   var fork: UInt64
@@ -32,7 +30,6 @@ struct EarlierHeads: Hashable, Sendable {
   mutating func insert(_ head: Head) {
     heads.removeAll { $0.length == head.length }
     heads.insert(head, at: heads.firstIndex { $0.length > head.length } ?? heads.endIndex)
-    if heads.count > Self.limit { heads.removeFirst() }
   }
 }
 
@@ -99,8 +96,12 @@ extension LogState {
         next = head.length
       }
     }
-    try storage.setUserData(
-      EarlierHeads.userDataKey, known.heads.isEmpty ? nil : known.encoded(), in: id)
+    try setEarlier(known)
+  }
+
+  func setEarlier(_ known: EarlierHeads) throws {
+    context.willChange()
+    try storage.setUserData(EarlierHeads.userDataKey, known.heads.isEmpty ? nil : known.encoded(), in: id)
   }
 
   /// Whether the nodes that extend a log from one length to another are all stored.

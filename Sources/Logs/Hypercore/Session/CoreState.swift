@@ -38,6 +38,13 @@ final class CoreState {
     generation = context.generation
   }
 
+  /// Reads the record again after this process has changed it in the storage.
+  func reload() throws {
+    guard let stored = try context.storage.core(record.id) else { throw SessionError.storageEmpty }
+    changeCount &+= 1
+    try adopt(stored)
+  }
+
   private func adopt(_ new: CoreRecord) throws {
     record = new
     manifest = try Self.manifest(of: new)

@@ -51,7 +51,7 @@ extension Cut: CompactCodable {
 
 extension Hypercore {
   package func cut() throws -> Cut {
-    try context.mainContext.loadedState(core.record.area)?.knownCut ?? read { _ in try mainState.storedCut() }
+    try context.mainContext.loadedState(of: id)?.knownCut ?? read { _ in try mainState.storedCut() }
   }
 
   package func setCut(_ cut: Cut) throws {
@@ -89,7 +89,7 @@ extension LogState {
 
   fileprivate func endOfKeptRun() throws -> UInt64 {
     guard case let start = try storedCut().start, start > 0 else { return 0 }
-    let end = try storage.firstMissingBlock(from: keptRun.lowerBound == start ? keptRun.upperBound : start, in: id)
+    let end = try firstMissingBlock(from: keptRun.lowerBound == start ? keptRun.upperBound : start)
     if context.mayRemember { keptRun = start..<end }
     return end
   }

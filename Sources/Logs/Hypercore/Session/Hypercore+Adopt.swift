@@ -10,8 +10,10 @@ extension Hypercore {
     try write("import") {
       try checkAdoption()
       let main = try mainState
+      guard main.area.dependency == nil else { return try main.store(blocks, nodes: nodes) }
       context.touch(main)
       try main.storage.putEntries(blocks, nodes: nodes, in: main.id)
+      for block in blocks { main.noteFilled(block.index..<block.index + 1) }
     }
   }
 

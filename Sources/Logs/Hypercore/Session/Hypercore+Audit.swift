@@ -30,15 +30,14 @@ extension Hypercore: NodeReader {
           onBlock()
           return try view.block(at: index)
         },
-        firstBlock: { range in try context.storage.blockIndexes(range, in: state.id, limit: 1).first })
+        firstBlock: { range in try state.blockIndexes(range, limit: 1).first })
     }
   }
 
   /// The index of the first block that is not stored, or the length when none is missing.
   public func firstMissingBlock() throws -> UInt64 {
     try read { view in
-      let first = try context.storage.firstMissingBlock(from: 0, in: state.id)
-      return min(first, view.tree.length)
+      min(try state.firstMissingBlock(from: 0), view.tree.length)
     }
   }
 }

@@ -106,7 +106,8 @@ extension Hypercore {
   /// The provers for the shorter heads, shortest first.
   func earlierProvers(_ main: LogState) throws -> [Prover<LogState>] {
     try main.earlierHeads().heads.compactMap { head in
-      guard let tree = try? main.tree(at: head.length) else { return nil }
+      let isSigned = head.signature != nil || head.length == core.verifier.prologue?.length
+      guard isSigned, let tree = try? main.tree(at: head.length) else { return nil }
       return Prover(
         tree: tree, signature: head.signature, manifest: core.verifier.isCompat ? nil : core.manifest, nodes: main)
     }

@@ -56,6 +56,7 @@ extension LogState {
   func leave(_ blocks: FiledBlocks) throws {
     context.touch(self)
     try storage.leave(blocks, in: id)
+    noteFilled(blocks.blocks)
     // Only blocks in the storage itself are certain to be there.
     area.contiguousLength = min(area.contiguousLength, blocks.blocks.lowerBound)
   }

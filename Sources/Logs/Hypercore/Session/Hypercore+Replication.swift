@@ -9,6 +9,9 @@ extension Hypercore {
 
     /// Whether only other processes committed between two versions, to any log.
     public func differsByOthersOnly(from other: ContentVersion) -> Bool { changes == other.changes }
+
+    /// Whether another process may have committed since an earlier version, to any log.
+    package func includesOthers(since other: ContentVersion) -> Bool { generation != other.generation }
   }
 
   /// The current version of the core and its default state. Call it inside a transaction.
@@ -33,7 +36,7 @@ extension Hypercore {
       var words = [UInt64](repeating: 0, count: wordCount)
       let range = start..<min(main.length, start &+ 64 * UInt64(wordCount))
       guard start < range.upperBound else { return words }
-      for index in try context.storage.blockIndexes(range, in: main.id, limit: .max) {
+      for index in try main.blockIndexes(range) {
         words[Int((index - start) >> 6)] |= 1 << ((index - start) & 63)
       }
       return words
@@ -41,11 +44,11 @@ extension Hypercore {
   }
 
   /// Where the storage keeps the default state.
-  package var area: AreaID { core.record.area }
+  package var area: AreaID { get throws { try read { _ in try mainState.id } } }
 
   /// The indexes of the stored blocks in a range, ascending, at most `limit`.
   package func storedBlockIndexes(in range: Range<UInt64>, limit: Int) throws -> [UInt64] {
-    try read("has") { _ in try context.storage.blockIndexes(range, in: mainState.id, limit: limit) }
+    try read("has") { _ in try mainState.blockIndexes(range, limit: limit) }
   }
 
   /// The position of a byte offset, as far as the stored nodes determine it.
@@ -72,15 +75,5 @@ extension Hypercore {
     try write("apply") {
       try mainState.store(blocks, nodes: nodes)
     }
-  }
-}
-
-extension LogState {
-  /// Stores proven blocks of the current tree, and nodes above them.
-  func store(_ blocks: [StoredBlock], nodes: [TreeNode]) throws {
-    context.touch(self)
-    try storage.putEntries(blocks, nodes: nodes, in: id)
-    guard area.name == nil, blocks.contains(where: { $0.index == area.contiguousLength }) else { return }
-    area.contiguousLength = try storage.firstBlockElsewhere(from: area.contiguousLength, in: id)
   }
 }

@@ -61,11 +61,15 @@ extension LogState {
     if batch.isUpgraded && batch.ancestors < batch.baseLength {
       try cut(from: batch.ancestors, oldLength: tree.length)
     }
-    try storage.putNodes(batch.nodes, in: id)
-    if let block {
-      try storage.putBlock(block.value, at: block.index, in: id)
-      if isChecked { recent.insert(block.value, at: block.index) }
-      try didStoreBlocks(block.index..<block.index + 1)
+    if area.dependency != nil {
+      try store(block.map { [StoredBlock(index: $0.index, bytes: $0.value[...])] } ?? [], nodes: batch.nodes)
+    } else {
+      try storage.putNodes(batch.nodes, in: id)
+      if let block {
+        try storage.putBlock(block.value, at: block.index, in: id)
+        if isChecked { recent.insert(block.value, at: block.index) }
+        try didStoreBlocks(block.index..<block.index + 1)
+      }
     }
     guard batch.isUpgraded else { return }
     let isTruncation = batch.ancestors < batch.baseLength || batch.tree.fork != tree.fork
@@ -77,6 +81,10 @@ extension LogState {
 
   func clear(_ range: Range<UInt64>) throws {
     context.touch(self)
+    // The blocks that a log borrows belong to another log, which must keep them.
+    if area.name == nil, range.lowerBound < borrowedLength, let lender = try lender() {
+      try adopt(range.lowerBound..<borrowedLength, from: lender)
+    }
     for box in snapshots { try box.value?.keepBlocks(range) }
     recent.removeAll()
     try storage.deleteBlocks(range, in: id)
@@ -93,7 +101,14 @@ extension LogState {
 
   // MARK: Notes for the end of the transaction
 
+  func noteFilled(_ range: Range<UInt64>) {
+    guard !range.isEmpty else { return }
+    let known = pendingFill ?? range
+    pendingFill = min(known.lowerBound, range.lowerBound)..<max(known.upperBound, range.upperBound)
+  }
+
   func didStoreBlocks(_ range: Range<UInt64>) throws {
+    noteFilled(range)
     guard area.name == nil, range.contains(area.contiguousLength) else { return }
     area.contiguousLength = try storage.firstBlockElsewhere(from: area.contiguousLength, in: id)
   }

@@ -8,8 +8,14 @@ extension LogState {
     let start = tree.length
     try copy(start..<new.length, from: source)
     recent.insert(start..<new.length, from: source.recent)
-    tree = new
     try didStoreBlocks(start..<new.length)
+    grow(to: new, signing)
+  }
+
+  /// Makes a longer tree, whose entries are stored, the head of this state.
+  func grow(to new: MerkleTree, _ signing: Signing) {
+    context.touch(self)
+    tree = new
     didChangeHead(signing)
     hasPendingAppend = true
   }
@@ -76,7 +82,7 @@ extension LogState {
     try preserve(from: length, oldLength: oldLength)
     recent.removeAll()
     try storage.deleteEntries(length..<oldLength, in: id)
-    if let dependency = area.dependency, length < dependency.length { area.dependency?.length = length }
+    if let dependency = area.dependency, length < dependency.length { try borrowOnly(length) }
     area.contiguousLength = min(area.contiguousLength, length)
     area.remoteContiguousLength = min(area.remoteContiguousLength, length)
   }
@@ -98,7 +104,15 @@ extension LogState {
     context.touch(self)
     recent.removeAll()
     try copy(range, from: parent)
-    area.dependency?.length = range.lowerBound
+    try borrowOnly(range.lowerBound)
+  }
+
+  /// Shortens the part that another area stores. A default state that borrows nothing any more is like any other.
+  private func borrowOnly(_ length: UInt64) throws {
+    area.dependency?.length = length
+    guard area.name == nil, length == 0 else { return }
+    area.dependency = nil
+    area.contiguousLength = try storage.firstBlockElsewhere(from: 0, in: id)
   }
 
   /// Copies the stored entries of a range, including those of the areas on which the source is layered.

@@ -22,11 +22,13 @@ extension LogState {
     hasPendingAppend = false
     let clears = pendingClears
     pendingClears = []
+    let fill = pendingFill.take()
     context.owningAtom?.note(id, truncation: truncation, appended: appended)
     guard !listeners.isEmpty else { return }
     listeners.removeAll { $0.value == nil }
     for listener in listeners.compactMap(\.value) {
       for range in clears { listener.onClear?(range) }
+      if let fill { listener.onFill?(fill) }
       if let truncation { listener.onEvent?(.truncate(length: truncation.length, fork: truncation.fork)) }
       if appended { listener.onEvent?(.append) }
     }
@@ -49,6 +51,7 @@ extension LogState {
     tree = try loadTree()
     pendingSigner = nil
     isHeadStale = false
+    noteFilled(0..<length)
     pendingTruncation = truncation
     hasPendingAppend = appended
   }
@@ -62,5 +65,6 @@ extension LogState {
     pendingTruncation = nil
     hasPendingAppend = false
     pendingClears = []
+    pendingFill = nil
   }
 }

@@ -7,7 +7,7 @@ import HypercoreCrypto
 /// so many appends in one transaction cost one signature.
 final class LogState: NodeReader {
   unowned let context: StoreContext
-  let id: AreaID
+  var id: AreaID { area.id }
   var area: Area
   var tree: MerkleTree
   private var generation: UInt64
@@ -18,6 +18,8 @@ final class LogState: NodeReader {
   var changeCount: UInt64 = 0
   /// The ranges of blocks that the open transaction has cleared.
   var pendingClears: [Range<UInt64>] = []
+  /// A range with all blocks that the open transaction has stored other than by appending them.
+  var pendingFill: Range<UInt64>?
   /// The key pair that signs the head at the commit.
   var pendingSigner: (verifier: Verifier, keyPair: KeyPair)?
   var isHeadStale = false
@@ -33,7 +35,6 @@ final class LogState: NodeReader {
   init(_ area: Area, context: StoreContext) throws {
     self.context = context
     self.area = area
-    id = area.id
     generation = context.generation
     tree = MerkleTree(fork: area.head.fork)
     tree = try loadTree()
@@ -54,24 +55,40 @@ final class LogState: NodeReader {
     try context.willRemember()
     recent.removeAll()
     knownCut = nil
-    guard !isDead, let stored = try storage.area(id) else {
+    guard !isDead, let stored = try storedArea() else {
       isDead = true
       throw SessionError.closed("read")
     }
     let old = area
-    area = stored
+    move(to: stored)
     let hasSameTree = stored.head.length == tree.length && stored.head.rootHash == tree.hash
     if hasSameTree {
       tree.fork = stored.head.fork
     } else {
       let before = tree
       do { tree = try loadTree() } catch {
-        area = old
+        move(to: old)
         throw error
       }
       if before.length > 0 && stored.head.fork != old.head.fork { try truncateSnapshots(after: before) }
     }
     generation = context.generation
+  }
+
+  /// The record of this state in the storage. A default state follows its core to another area.
+  private func storedArea() throws -> Area? {
+    let stored = try storage.area(id)
+    guard area.name == nil, stored?.core != area.core || stored?.name != nil else { return stored }
+    return try storage.core(area.core).flatMap { try storage.area($0.area) }
+  }
+
+  /// Takes over a record, which may be that of another area.
+  func move(to new: Area) {
+    if new.id != id {
+      if context.states[id] === self { context.states[id] = nil }
+      context.states[new.id] = self
+    }
+    area = new
   }
 
   func loadTree() throws -> MerkleTree {

@@ -20,6 +20,8 @@ public final class StoreContext {
   private var outerContext: StoreContext?
   weak var owningAtom: Atom?
   var states: [AreaID: LogState] = [:]
+  /// The default states among them. They are also kept by core, since a core can move to another area (ADR 57).
+  var defaultStates: [CoreID: LogState] = [:]
   var cores: [CoreID: CoreState] = [:]
   /// Reads a block unless it has other bytes than its hash says; nil for a storage that cannot rot.
   package var soundBlock: ((UInt64, AreaID) throws -> [UInt8]?)?
@@ -257,18 +259,29 @@ extension StoreContext {
   func state(_ id: AreaID) throws -> LogState {
     if let state = states[id], !state.isDead {
       try state.refresh()
-      return state
+      if state.id == id { return state }
     }
     try willRemember()
     guard let area = try storage.area(id) else { throw SessionError.closed("read") }
-    return try adopt(area)
+    guard area.name == nil, let moved = defaultStates[area.core], !moved.isDead else { return try adopt(area) }
+    try moved.refresh()
+    return moved
   }
 
-  /// The state of an area if it is in memory, and a transaction would neither change it nor wait for the disk.
-  func loadedState(_ id: AreaID) -> LogState? {
-    guard kind != nil || !owesDurability && isCurrent, let state = states[id], !state.isDead, !state.isStale else {
-      return nil
+  /// The shared default state of a core, refreshed.
+  func defaultState(of core: CoreID) throws -> LogState {
+    if let state = defaultStates[core], !state.isDead {
+      try state.refresh()
+      return state
     }
+    guard let record = try storage.core(core) else { throw SessionError.closed("read") }
+    return try state(record.area)
+  }
+
+  /// The default state of a core if it is in memory, and a transaction would neither change it nor wait for the disk.
+  func loadedState(of core: CoreID) -> LogState? {
+    guard kind != nil || !owesDurability && isCurrent, let state = defaultStates[core], !state.isDead, !state.isStale
+    else { return nil }
     return state
   }
 
@@ -276,6 +289,7 @@ extension StoreContext {
   func adopt(_ area: Area) throws -> LogState {
     let state = try LogState(area, context: self)
     states[area.id] = state
+    if area.name == nil { defaultStates[area.core] = state }
     return state
   }
 
@@ -286,7 +300,8 @@ extension StoreContext {
       return core
     }
     try willRemember()
-    let core = try CoreState(record, context: self)
+    // The caller may have read the record in an earlier transaction, before the core moved to another area.
+    let core = try CoreState(storage.core(record.id) ?? record, context: self)
     cores[record.id] = core
     return core
   }
@@ -296,8 +311,9 @@ extension StoreContext {
     afterRollback {
       core.isDead = true
       self.cores[core.record.id] = nil
-      self.states[core.record.area]?.isDead = true
-      self.states[core.record.area] = nil
+      guard let state = self.defaultStates.removeValue(forKey: core.record.id) else { return }
+      state.isDead = true
+      if self.states[state.id] === state { self.states[state.id] = nil }
     }
   }
 

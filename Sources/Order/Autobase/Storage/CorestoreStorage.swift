@@ -70,7 +70,7 @@ public final class CorestoreStorage: BaseStorage {
     guard let old = old as? StoredView else { preconditionFailure("a view moves inside its store") }
     return try write {
       let core = try store.get(manifest: manifest)
-      try core.copyPrologue(from: old.newest)
+      try core.takePrologue(from: old.newest)
       try old.dropDraft()
       let view = try StoredView(core, manifest)
       try view.reset(to: manifest.prologue?.length ?? 0)

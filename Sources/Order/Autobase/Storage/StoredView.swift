@@ -85,7 +85,7 @@ final class StoredView: ViewStorage {
     guard let other = other as? StoredView, core.length > 0, let length = manifest.prologue?.length,
       length > 0, other.length >= length
     else { return }
-    try core.copyPrologue(from: other.newest)
+    try core.takePrologue(from: other.newest)
   }
 
   private func openDraft() throws -> Hypercore {
