@@ -60,7 +60,7 @@ struct Bitfield: Sendable {
   /// Adds a range. Stops when the page limit is reached.
   mutating func insert(_ range: Range<UInt64>) {
     guard range.count != 1 else { return insert(range.lowerBound) }
-    for page in pagesOf(range) {
+    for page in Self.pages(of: range) {
       if pages[page] == nil && pages.count >= pageLimit { return }
       if covers(range, page) {
         pages[page] = Self.fullPage
@@ -72,7 +72,7 @@ struct Bitfield: Sendable {
 
   mutating func remove(_ range: Range<UInt64>) {
     guard range.count != 1 else { return remove(range.lowerBound) }
-    let touched = pagesOf(range)
+    let touched = Self.pages(of: range)
     let known = touched.count > pages.count ? pages.keys.filter { touched.contains($0) } : Array(touched)
     for page in known where pages[page] != nil {
       if covers(range, page) {
@@ -89,13 +89,32 @@ struct Bitfield: Sendable {
     range.lowerBound <= page * Self.pageSize && (page + 1) * Self.pageSize <= range.upperBound
   }
 
-  private func pagesOf(_ range: Range<UInt64>) -> Range<UInt64> {
-    range.isEmpty ? 0..<0 : range.lowerBound / Self.pageSize..<(range.upperBound - 1) / Self.pageSize + 1
+  /// The pages that a range of numbers touches.
+  static func pages(of range: Range<UInt64>) -> Range<UInt64> {
+    range.isEmpty ? 0..<0 : range.lowerBound / pageSize..<(range.upperBound - 1) / pageSize + 1
+  }
+
+  static func numbers(of page: UInt64) -> Range<UInt64> { page * pageSize..<(page + 1) * pageSize }
+
+  static func words(of page: UInt64) -> Range<UInt64> { page * wordsPerPage..<(page + 1) * wordsPerPage }
+
+  /// Adds the numbers of one word to a list of ascending ranges.
+  static func append(_ bits: UInt64, word: UInt64, to ranges: inout [Range<UInt64>]) {
+    var rest = bits
+    while rest != 0 {
+      let number = word << 6 + UInt64(rest.trailingZeroBitCount)
+      rest &= rest - 1
+      if let last = ranges.last, last.upperBound == number {
+        ranges[ranges.count - 1] = last.lowerBound..<number + 1
+      } else {
+        ranges.append(number..<number + 1)
+      }
+    }
   }
 
   private func wordsOf(_ range: Range<UInt64>, in page: UInt64) -> Range<UInt64> {
     let words = range.lowerBound >> 6..<(range.upperBound - 1) >> 6 + 1
-    return words.clamped(to: page * Self.wordsPerPage..<(page + 1) * Self.wordsPerPage)
+    return words.clamped(to: Self.words(of: page))
   }
 
   static func mask(of range: Range<UInt64>, word: UInt64) -> UInt64 {

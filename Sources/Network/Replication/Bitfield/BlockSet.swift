@@ -27,6 +27,15 @@ struct BlockSet: Sendable {
     return true
   }
 
+  /// The first index from `start` on that is not in the set; at most `limit`.
+  func firstMissing(from start: UInt64, limit: UInt64) -> UInt64 {
+    var next = max(start, contiguous)
+    while next < limit, case let count = UInt64((~(word(next >> 6) >> (next & 63))).trailingZeroBitCount), count > 0 {
+      next += count
+    }
+    return min(next, limit)
+  }
+
   func first(in range: Range<UInt64>) -> UInt64? {
     var word = range.lowerBound >> 6
     while word << 6 < range.upperBound {
@@ -58,6 +67,9 @@ struct BlockSet: Sendable {
     advance()
   }
 
+  /// Lowers the mark. The blocks between the new mark and the old one stay in the set only if they have bits.
+  mutating func lower(to length: UInt64) { contiguous = min(contiguous, length) }
+
   mutating func removeAll() {
     contiguous = 0
     bits.removeAll()
@@ -83,6 +95,8 @@ struct BlockSet: Sendable {
   }
 
   mutating func setPage(_ page: UInt64, _ words: [UInt64]) { bits.setPage(page, words) }
+
+  mutating func setWord(_ index: UInt64, _ word: UInt64, mask: UInt64) { bits.setWord(index, word, mask: mask) }
 
   mutating func removePages() { bits.removeAll() }
 

@@ -85,7 +85,7 @@ extension CorePeer {
     let ranges = replicator.policyRanges
     let isSingle = ranges.count == 1
     for range in ranges where !range.isEmpty {
-      let start = max(range.lowerBound, local.contiguous, isSingle ? cursor : 0)
+      let start = try local.firstMissing(from: max(range.lowerBound, isSingle ? cursor : 0))
       guard start < range.upperBound else { continue }
       let stop = try askForAll(start..<range.upperBound, limit: limit)
       if isSingle { cursor = stop }

@@ -135,6 +135,7 @@ extension CorePeer {
   private func receive(_ refusal: NoDataMessage) {
     guard let entry = requests.entry(refusal.request) else { return }
     requests.remove(refusal.request)
+    if entry.kind == .link { return }
     if entry.isBackfill {
       if entry.kind == .block { refusesBackfill = true }
       return replicator.released(entry, by: self, isRefusal: true)

@@ -111,6 +111,7 @@ extension CorePeer {
   private func answer(_ want: WantMessage) throws {
     let local = replicator.local
     let end = want.start + want.length
+    try replicator.settleDoubts(in: want.start..<end)
     if end < local.contiguous || local.isComplete || want.any && want.start < local.contiguous {
       return send(.range, RangeMessage(start: 0, length: local.contiguous))
     }

@@ -20,7 +20,10 @@ extension CorePeer {
   func announce(_ gains: [CoreReplicator.Change], _ drops: [CoreReplicator.Change], hasNewHead: Bool) {
     let local = replicator.local
     if drops.isEmpty, hasNewHead { pushNews(gains) }
-    if drops.isEmpty, mayHearLater {
+    if drops.isEmpty, local.isComplete || continuesLateBlocks(gains, hasNewHead: hasNewHead), mayHearLater {
+      if !local.isComplete, let new = gains.first?.range {
+        lateBlocks = (lateBlocks ?? new).lowerBound..<new.upperBound
+      }
       lateNews = lateNews ?? (replicator.now / Self.lateMilliseconds + 2) * Self.lateMilliseconds
       return
     }
@@ -52,7 +55,7 @@ extension CorePeer {
     send(.range, RangeMessage(start: range.lowerBound, length: UInt64(range.count)))
   }
 
-  private static let newestBlocks: UInt64 = 256
+  static let newestBlocks: UInt64 = 256
 
   /// Announcements that can wait are sent together, at multiples of this time.
   private static let lateMilliseconds: UInt64 = 50
@@ -63,11 +66,18 @@ extension CorePeer {
   /// them from their writer, or computes them. A peer from which this side fetches blocks must always know our length.
   private var mayHearLater: Bool {
     let replicator = replicator
-    guard replicator.settings.pushesNewBlocks, replicator.log.keyPair == nil, replicator.local.isComplete, hasSynced,
+    guard replicator.settings.pushesNewBlocks, replicator.log.keyPair == nil, hasSynced,
       remote.fork == replicator.state.fork
     else { return false }
     return (remote.allowPush || replicator.downloadPolicy == .none)
       && lastServed + Self.blocksWithoutRequest < replicator.state.length
+  }
+
+  /// Whether the news of a log with gaps only extend its end, so that one range can announce them with the postponed ones.
+  private func continuesLateBlocks(_ gains: [CoreReplicator.Change], hasNewHead: Bool) -> Bool {
+    guard let new = gains.first?.range else { return !hasNewHead && lateNews != nil }
+    return gains.count == 1 && new.upperBound == replicator.state.length
+      && new.lowerBound == lateBlocks?.upperBound ?? new.lowerBound
   }
 
   /// Sends the announcements that were postponed.
@@ -76,6 +86,9 @@ extension CorePeer {
     let local = replicator.local
     if local.isComplete { toldComplete = local.length }
     if !have.contains(0..<local.contiguous) { send(.range, RangeMessage(start: 0, length: local.contiguous)) }
+    if let blocks = lateBlocks.take(), !local.isComplete, !have.contains(blocks) {
+      send(.range, RangeMessage(start: blocks.lowerBound, length: UInt64(blocks.count)))
+    }
     sendSync()
     carrier.setNeedsFlush()
   }
@@ -85,6 +98,7 @@ extension CorePeer {
     let isDownloading = replicator.announcesDownloading
     owesSync = false
     toldCanUpgrade = canUpgrade
+    if !toldCanUpgrade, isBeforeCut, !exchange(&isReportedBehind, with: true) { replicator.onPeerBeforeCut?(self) }
     toldAllowPush = replicator.allowsPush && isDownloading
     send(
       .sync,
@@ -101,6 +115,12 @@ extension CorePeer {
     if remote.length == 0 { return true }
     guard remote.length < replicator.state.length else { return false }
     return (try? replicator.log.provesUpgrade(from: remote.length)) ?? false
+  }
+
+  /// Whether the peer wants news of the log, and its head is older than the history that this side keeps.
+  private var isBeforeCut: Bool {
+    remote.downloading && remote.fork == replicator.state.fork
+      && remote.length < min(replicator.state.keptStart, replicator.state.length)
   }
 
   /// Whether an upgrade that could not be proven at the last sync can be proven now.

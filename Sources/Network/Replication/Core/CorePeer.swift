@@ -45,6 +45,10 @@ public final class CorePeer {
   var owesSync = false
   /// When to announce blocks that the peer probably has.
   var lateNews: UInt64?
+  /// The new blocks among those news, if the log has gaps.
+  var lateBlocks: Range<UInt64>?
+  /// Whether ``CoreReplicator/onPeerBeforeCut`` was called for the peer.
+  var isReportedBehind = false
   var localWants = LocalWants()
   /// Whether the peer was asked which blocks it has, and has not answered yet.
   var hasOpenWant = false
@@ -67,6 +71,8 @@ public final class CorePeer {
   /// The lengths of requested heads that are not connected to ours, and the earliest time for the same request.
   var unconnected: [UInt64: UInt64] = [:]
   var wasAskedForManifest = false
+  /// The nodes for whose connection to the head the peer was asked.
+  var askedLinks: Set<UInt64> = []
   /// Whether the peer has refused a block of the current backfill.
   var refusesBackfill = false
   /// Maximum number of block requests in flight. It grows with each useful answer.

@@ -159,6 +159,8 @@ extension CoreReplicator {
       }
       guard peer.remote.fork == state.fork, peer.remote.length > state.length else { continue }
       if state.length == 0 || peer.remote.canUpgrade || peer.remote.remoteLength != state.length { return false }
+      // A head that the peer cannot prove from our length is a newer head all the same.
+      if state.knowsManifest, offersUnconnected(peer) { return false }
     }
     return true
   }

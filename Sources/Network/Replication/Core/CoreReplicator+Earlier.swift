@@ -91,7 +91,7 @@ extension CoreReplicator {
   }
 
   /// Whether a peer has a longer head that it can only prove to a reader without any.
-  private func offersUnconnected(_ peer: CorePeer) -> Bool {
+  func offersUnconnected(_ peer: CorePeer) -> Bool {
     isUnconnected(peer) && !peer.wasAsked(forHead: peer.remote.length)
   }
 
@@ -118,8 +118,8 @@ extension CoreReplicator {
       var start = max(range.lowerBound, wanted.lowerBound)
       let end = min(range.upperBound, wanted.upperBound)
       while start < end, let index = peer.have.first(in: start..<end) {
-        if try !local.contains(index) { return index }
-        start = index + 1
+        start = try local.firstMissing(from: index)
+        if start == index { return index }
       }
     }
     return nil

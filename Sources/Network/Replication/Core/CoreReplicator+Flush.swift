@@ -132,6 +132,10 @@ extension CoreReplicator {
         if case .truncate(let length, _) = event { outside.cut = min(length, outside.cut ?? .max) }
       }
       observer.onClear = { [outside] range in outside.clears.append(range) }
+      observer.onFill = { [outside] range in
+        let known = outside.fill ?? range
+        outside.fill = min(known.lowerBound, range.lowerBound)..<max(known.upperBound, range.upperBound)
+      }
       self.observer = observer
       try log.context.read { try absorb(condition()) }
     } catch {

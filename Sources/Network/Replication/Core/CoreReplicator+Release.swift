@@ -21,7 +21,7 @@ extension CoreReplicator {
     case .reorg, .reorgHash:
       let isCurrent = reorg?.peer === peer && reorg?.fork == entry.fork
       if isRefusal && isCurrent { reorg = nil }
-    case .upgrade, .manifest, .free: break
+    case .upgrade, .manifest, .link, .free: break
     }
   }
 

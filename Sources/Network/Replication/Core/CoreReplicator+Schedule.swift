@@ -22,6 +22,7 @@ extension CoreReplicator {
     }
     try hotswap()
     try scheduleEarlier()
+    try scheduleLinks()
   }
 
   // MARK: The head

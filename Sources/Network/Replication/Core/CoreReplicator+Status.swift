@@ -24,8 +24,7 @@ extension CoreReplicator {
   package func hasAllOfPeers(from start: UInt64) throws -> Bool {
     let open = peers.filter(\.isOpen)
     guard open.contains(where: \.hasSynced), claimedLength == nil else { return false }
-    var next = max(start, local.contiguous)
-    while try local.contains(next) { next += 1 }
+    let next = try local.firstMissing(from: start)
     return open.allSatisfy { $0.remote.length <= next || !$0.owesHoldings && !$0.have.contains(next) }
   }
 

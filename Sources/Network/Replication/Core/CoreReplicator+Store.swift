@@ -192,7 +192,10 @@ extension CoreReplicator {
     case .block? where entry?.isEarlier == true:
       return Outcome.Result(try log.applyEarlier(proof))
     case .upgrade? where entry?.start == 0 && state.length > 0:
+      mayHaveUnlinked = true
       return Outcome.Result(try log.applyLater(proof))
+    case .link?:
+      return Outcome.Result(try log.applyLink(proof))
     default:
       if let manifest = proof.manifest, proof.upgrade == nil { try log.setManifest(manifest) }
       guard proof.block != nil || proof.hash != nil || proof.seek != nil || proof.upgrade != nil else {
@@ -300,6 +303,7 @@ extension RequestTable.Entry {
     case .block: return proof.hash == nil && proof.seek == nil && (proof.block != nil || hasUpgrade)
     case .seek: return proof.block == nil && (proof.seek == nil || proof.seek?.bytes == target)
     case .hash, .reorgHash: return proof.hash?.index == target
+    case .link: return proof.hash?.index == target && proof.seek == nil
     case .upgrade, .reorg, .manifest: return proof.hash == nil && proof.seek == nil
     case .section, .free: return false
     }

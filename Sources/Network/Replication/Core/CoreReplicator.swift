@@ -36,6 +36,8 @@ public final class CoreReplicator {
   /// The highest fork to follow.
   package var forkLimit = UInt64.max
   var onUnreadableBlock: (() -> Void)?
+  /// Called once for a peer whose head lies before the cut, if the nodes for an upgrade from there are not stored.
+  var onPeerBeforeCut: ((CorePeer) -> Void)?
   /// The peers, in the order in which they were added.
   public private(set) var peers: [CorePeer] = []
   /// The blocks exchanged with all peers so far. A received block counts once it is stored, which may be after its
@@ -75,6 +77,9 @@ public final class CoreReplicator {
   var reorg: ReorgSearch?
   /// Since when no blocks have arrived although a shorter head would prove more of them.
   var stalled: UInt64?
+  /// The stored nodes that peers are asked to connect to the head, and whether the log may have more of them.
+  var unlinked: Set<UInt64> = []
+  var mayHaveUnlinked = true
 
   // Answers.
 

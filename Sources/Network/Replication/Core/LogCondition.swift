@@ -23,10 +23,12 @@ struct LogCondition {
   var hasManifest: Bool { knowsManifest && !isCompat }
 }
 
-/// Collects truncations and clears made elsewhere. A separate object, so that the observer's closures need no weak
+/// Collects truncations, clears and fills made elsewhere. A separate object, so that the observer's closures need no weak
 /// reference to the replicator, which would slow down every use of it.
 final class OutsideChanges {
   /// The smallest length that the log has had since it was last read.
   var cut: UInt64?
   var clears: [Range<UInt64>] = []
+  /// A range with all blocks that were stored other than by appending them.
+  var fill: Range<UInt64>?
 }

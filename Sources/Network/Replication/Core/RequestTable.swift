@@ -3,7 +3,7 @@
 /// Ids are positions in a table, so they stay small. After a cancellation, the position is reused under a higher
 /// id, so that a late answer matches no request.
 struct RequestTable: Sendable {
-  enum Kind: UInt8, Sendable { case free, block, section, upgrade, hash, seek, manifest, reorg, reorgHash }
+  enum Kind: UInt8, Sendable { case free, block, section, upgrade, hash, seek, manifest, reorg, reorgHash, link }
 
   struct Entry: Sendable {
     var kind = Kind.free

@@ -46,7 +46,9 @@ struct Sections {
       peer.remote.length >= state.length, !peer.isUnproving
     else { return nil }
     let fitting = UInt64(byteCount) / max(state.tree.byteLength / state.length, 1)
-    let limit = min(limit, peer.have.contiguous, first + min(fitting, SectionMessage.maximumCount))
+    // A peer of an earlier release refuses sections above its first gap, and is then asked for single blocks.
+    let limit = peer.have.firstMissing(
+      from: first, limit: min(limit, first + min(fitting, SectionMessage.maximumCount)))
     var end = first
     while end + 64 <= limit, try replicator.local.word(end >> 6) | replicator.inFlight.word(end >> 6) == 0 { end += 64 }
     guard end >= first + leastCount else { return nil }
@@ -91,7 +93,7 @@ struct Sections {
     while peer.isActive, peer.takesOutput, let request = peer.sections.queue.popFirst() {
       let state = replicator.state
       guard !state.isFrozen, peer.pause == nil, request.fork == state.fork, request.length <= state.length,
-        request.blocks.upperBound <= replicator.local.contiguous,
+        request.blocks.upperBound <= state.length,
         let section = try server.section(request.blocks, length: request.length, byteCount: 4 * byteCount)
       else {
         peer.send(.noData, NoDataMessage(request: request.id, reason: .notAvailable))

@@ -39,7 +39,7 @@ final class AttachedCore {
 
   /// Whether data has arrived that can be stored in a transaction with others. Only replication changes such a log.
   var hasArrivals: Bool {
-    !replicator.gathered.isEmpty && replicator.downloadPolicy == .everything && log.keyPair == nil
+    !replicator.gathered.isEmpty && replicator.downloadPolicy.followsEnd && log.keyPair == nil
   }
 
   /// Whether the log is neither in use nor open at any peer.

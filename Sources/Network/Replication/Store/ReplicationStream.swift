@@ -29,6 +29,8 @@ public final class ReplicationStream {
   /// Whether the connection has ended.
   public private(set) var isClosed = false
 
+  /// Whether ``StoreReplicator/onPeerBeforeCut`` was called for the connection.
+  var isReportedBehind = false
   private unowned let store: StoreReplicator
   private var cores: [MuxChannel: Core] = [:]
   private var frozen: [MuxChannel: Frozen] = [:]

@@ -47,6 +47,8 @@ public final class StoreReplicator {
   public var onPeer: ((ReplicationStream, CoreReplicator, CorePeerChange) -> Void)?
   /// Called when a peer has asked for a block that counted as stored, but whose file outside the store has changed.
   package var onUnreadableBlock: ((Hypercore) -> Void)?
+  /// Called once for a connection whose peer has a log that ends before the cut here, and cannot be upgraded from there.
+  package var onPeerBeforeCut: ((ReplicationStream) -> Void)?
 
   /// Called when data of a completely downloaded log has arrived. If it is set, the owner stores the data soon, by
   /// ``storeArrivals(with:)`` or ``flush()``: see ``readCompleted()``.
@@ -180,6 +182,10 @@ public final class StoreReplicator {
   private func makeReplicator(_ log: Hypercore) -> CoreReplicator {
     let replicator = CoreReplicator(log, settings: settings.core)
     replicator.onUnreadableBlock = { [weak self] in self?.onUnreadableBlock?(log) }
+    replicator.onPeerBeforeCut = { [weak self] peer in
+      guard let stream = self?.streams.first(where: { $0.carrier === peer.carrier }) else { return }
+      if !exchange(&stream.isReportedBehind, with: true) { self?.onPeerBeforeCut?(stream) }
+    }
     return replicator
   }
 
