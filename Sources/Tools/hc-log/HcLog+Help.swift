@@ -93,7 +93,7 @@ extension HcLog: ToolHelp {
         "Store and output": "--store --sync --json --hex --ready-fd",
         "As a stage of a node":
           "--base --name --drives --keep --share --advertise --cluster --cluster-secret --max-connections --verbose",
-        "Backups and history of a node": "--backup --backup-secrets --keep-backups --keep-history",
+        "Backups and history of a node": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
         "Access to that stage": "--rights --allow-write --admin --open-write",
       ]
     default:

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Corestore
 import Hypercore
+import HypercoreCrypto
 import JSON
 import NodeAdmin
 import RegistryNode
@@ -22,6 +23,11 @@ struct CompactCommand: AuditedCommand {
     help: ArgumentHelp("Instead, keep every state of the view from this length on.", valueName: "length"))
   var firstState: UInt64?
 
+  @Flag(
+    name: .customLong("drop-hashes"),
+    help: "Also delete the hashes of the deleted history. A JavaScript reader that is older must then start afresh.")
+  var dropsHashes = false
+
   @Flag(name: .customLong("dry-run"), help: "Say what would be deleted, and delete nothing.")
   var isDryRun = false
 
@@ -41,7 +47,8 @@ struct CompactCommand: AuditedCommand {
     let directory = try location.resolve().path
     let goal: CompactionRun.Goal = firstState.map { .keepStates(from: $0) } ?? .keepChanges(keptCount ?? 0)
     do {
-      let report = try CompactionRun.perform(goal, in: directory, isDryRun: isDryRun, host: self)
+      let report = try CompactionRun.perform(
+        goal, dropsHashes: dropsHashes, in: directory, isDryRun: isDryRun, host: self)
       try write(report)
       warn(of: report)
     } catch let failure as CompactionRun.Failure { throw Self.error(failure, directory) }
@@ -54,7 +61,14 @@ struct CompactCommand: AuditedCommand {
         "historyStart": .integer(Int64(cut.start)), "firstState": .integer(Int64(cut.state)),
         "blocks": .integer(Int64(report.blockCount)), "freed": .integer(Int64(report.freedByteCount)),
         "overwrittenKept": .integer(Int64(report.staleCount + report.outdatedReplyCount)), "dryRun": .bool(isDryRun),
+        "dropsHashes": .bool(report.hashCount != nil), "hashes": .integer(Int64(report.hashCount ?? 0)),
       ])
+    } else if isDryRun, report.hashCount != nil {
+      try output.line("would delete \(blocks) and the needless hashes: history would begin at block \(cut.start)")
+    } else if let count = report.hashCount, count > 0 {
+      try output.line(
+        "Deleted \(blocks) and \(counted(count, "hash", "hashes")), and freed \(sizeText(report.freedByteCount)). "
+          + "History begins at block \(cut.start).")
     } else if report.blockCount == 0 {
       try output.line("The store has no older history than that.")
     } else if isDryRun {
@@ -109,6 +123,11 @@ struct CompactCommand: AuditedCommand {
       ToolError(
         .localIO, "no space left to compact \(directory); no record is lost",
         hint: "stop the node and long reads such as backups, and run it again when \(sizeText(need)) are free")
+    case .damaged(let log, let block):
+      ToolError(
+        .integrity,
+        "the stored hashes do not prove block \(block) of \(KeyIdentifier.encode(log)), so no more of them are deleted",
+        hint: "`hc-log verify` shows the damage, and says how to repair it")
     case .lacksBlocks:
       ToolError(
         .temporary, "the node lacks blocks that must stay, so nothing more is deleted",
@@ -136,6 +155,13 @@ extension CompactCommand: CompactionHost {
       let (text, remedy) = SchemaDropCommand.unerased(collection)
       Messages.warning(text)
       Messages.hint("\(remedy); then compact again")
+    case .hashesStay(let members):
+      for member in members {
+        let name = KeyIdentifier.encode(member.key) + (member.name.map { " (\($0))" } ?? "")
+        let cause = member.software.map { "runs \($0)" } ?? "has sent no heartbeat"
+        Messages.warning("the hashes stay: the member \(name) \(cause), and may need them to catch up")
+      }
+      Messages.hint("--drop-hashes takes effect once all members run hypertools 0.6.0 or later")
     case .unsignedChanges:
       Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
     }

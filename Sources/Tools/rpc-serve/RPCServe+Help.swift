@@ -18,7 +18,7 @@ extension RPCServe: ToolHelp {
       "Access": "--allow-write --admin --open-write --write-log",
       "Cluster": "--cluster --cluster-secret --peer --advertise --dht --dht-port --share",
       "Model files": "--keep --trash --http-uploads",
-      "Backups and history": "--backup --backup-secrets --keep-backups --keep-history",
+      "Backups and history": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
       "HTTP": "--http-read --http-tokens --http-url --http-origin --http-connections --http-group --http-mode",
       "Mirroring another hub":
         "--upstream --upstream-allow --upstream-token --upstream-refresh --upstream-keep --upstream-redirect",

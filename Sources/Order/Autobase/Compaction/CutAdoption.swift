@@ -4,11 +4,19 @@ import Hypercore
 
 /// Lets a base do without the past of its views, once the peers that have all else have given that up. Only a walk through
 /// the first kept state shows that none of the missing blocks is needed.
+///
+/// If the peers have dropped their hashes, too, some old blocks of the base cannot be proven under the present head any more.
+/// The walk also shows that none of those is needed. They are then deleted, since the next core of the view could not hold them.
 package struct CutAdoption {
   /// Takes about 2 ms.
   private static let nodesPerStep = 128
 
+  private static let blocksPerDeletion = 1_024
+
+  /// Called with the number of old blocks that an adoption has deleted, if there were any.
+  package var onDeletion: (Int) -> Void = { _ in }
   private var walk: (core: Fixed32, cut: Cut, reach: Reach)?
+  private var deletedCount = 0
 
   package init() {}
 
@@ -29,12 +37,38 @@ package struct CutAdoption {
       var reach = walk.flatMap { $0.core == core.key && $0.cut == cut ? $0.reach : nil } ?? Reach(version: cut.state)
       defer { walk = (core.key, cut, reach) }
       do {
-        let bee = Hyperbee(core)
-        let isDone = try core.reading { try (0..<Self.nodesPerStep).contains { _ in try reach.next(in: bee) == nil } }
-        guard try !isDone || core.has(0) && bee.endsBatch(at: cut.state) else { return false }
-        if isDone { try base.storage.write(isRelaxed: true) { try core.setCut(cut) } }
+        let unproven = try core.unconnectedRanges().filter { $0.upperBound <= cut.start }
+        guard let isDone = try core.reading({ try advance(&reach, in: core, avoiding: unproven) }) else { return false }
+        guard isDone else { return true }
+        // The header is the one needed block that no node of the tree names.
+        guard try core.has(0), unproven.first?.lowerBound != 0, try Hyperbee(core).endsBatch(at: cut.state) else {
+          return false
+        }
+        try base.storage.write(isRelaxed: true) {
+          guard let range = unproven.first else { return try core.setCut(cut) }
+          deletedCount += try core.dropUnconnected(range, limit: Self.blocksPerDeletion)
+        }
+        if try core.cut() == cut, deletedCount > 0 { onDeletion(exchange(&deletedCount, with: 0)) }
         return true
       } catch  where Autobase.isUnreadable(error) { return false }
+    }
+    return false
+  }
+
+  /// Visits some more nodes of the first kept state.
+  ///
+  /// - Returns: whether all nodes are visited; nil if the next one waits for the proof of a block in an `unproven` range.
+  private func advance(_ reach: inout Reach, in core: Hypercore, avoiding unproven: [Range<UInt64>]) throws -> Bool? {
+    let bee = Hyperbee(core)
+    for _ in 0..<Self.nodesPerStep {
+      let before = unproven.isEmpty ? nil : reach
+      guard let node = try reach.next(in: bee) else { return true }
+      guard let before else { continue }
+      let needed = [node.sequence] + node.entries.map(\.sequence)
+      if needed.contains(where: { block in unproven.contains { $0.contains(block) } }) {
+        reach = before
+        return nil
+      }
     }
     return false
   }

@@ -72,7 +72,8 @@ extension Autobase {
       cores.system.show(tip.systemLength)
       system = try SystemView(View(name: SystemView.name, storage: cores.system, keys: keys))
     }
-    if isKept, try system.length < before.length || system.view.treeHash(at: before.length) != before.hash {
+    // A compaction may have dropped the hashes of the state that is in memory. Then that state is of no use either.
+    if isKept, system.length < before.length || (try? system.view.treeHash(at: before.length)) != before.hash {
       return try loadState()
     }
     encryption = try View(name: ViewSet.encryptionName, storage: cores.encryption)

@@ -12,8 +12,12 @@ extension Autobase {
     var hasSignature = false
     for source in signatures.sources {
       guard isCheckable(source.logged), let signed = source.logged.system?.value else { continue }
-      hasSignature = true
-      if try signatures.accepts(signed, of: system.view, by: source.signer, isLocal: false) { return true }
+      do {
+        if try signatures.accepts(signed, of: system.view, by: source.signer, isLocal: false) { return true }
+        hasSignature = true
+      } catch MerkleError.missingNode {
+        // The signer has been silent since before the cut of a compaction that has dropped its hashes.
+      }
     }
     return hasSignature ? false : nil
   }

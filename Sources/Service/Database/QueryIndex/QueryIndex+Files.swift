@@ -37,8 +37,13 @@ extension QueryIndex {
   func matches(_ definition: Definition, upTo length: UInt64, _ treeHash: (UInt64) throws -> Fixed32) rethrows -> Bool {
     try runs.allSatisfy { run in
       let origin = run.origin
-      return try !run.isDamaged && origin.definition == definition.hash && origin.blocks.upperBound <= length
-        && treeHash(origin.blocks.upperBound) == origin.treeHash
+      guard !run.isDamaged, origin.definition == definition.hash, origin.blocks.upperBound <= length else {
+        return false
+      }
+      do { return try treeHash(origin.blocks.upperBound) == origin.treeHash } catch MerkleError.missingNode {
+        // The run ends before the cut of a compaction that has dropped its hashes.
+        return false
+      }
     }
   }
 

@@ -17,16 +17,6 @@ package struct Compaction {
   /// The indexers have changed meanwhile, or another compaction has gone further.
   package struct Overtaken: Error {}
 
-  /// One bit for each block.
-  private struct Marks {
-    private var words: [UInt64]
-
-    init(count: UInt64) { words = .init(repeating: 0, count: Int(count >> 6) + 1) }
-
-    func has(_ index: UInt64) -> Bool { index >> 6 < words.count && words[Int(index >> 6)] >> (index & 63) & 1 == 1 }
-    mutating func add(_ index: UInt64) { if index >> 6 < words.count { words[Int(index >> 6)] |= 1 << (index & 63) } }
-  }
-
   /// Where the view's history will begin.
   package private(set) var cut: Cut
   /// A key of each tree node of the kept state that lies in a block with an overwritten value.
@@ -46,8 +36,8 @@ package struct Compaction {
   private let point: FinalPoint
   private var logs: [FinalPoint.Log]
   private let (view, system): (Hypercore, Hypercore)
-  private let systemMarks: Marks
-  private var marks: Marks
+  private let systemMarks: BlockMarks
+  private var marks: BlockMarks
   private var staleBlocks: Set<UInt64> = []
 
   /// Plans a compaction. Returns nil if the node has no history before its last `changeCount` changes.
@@ -78,8 +68,8 @@ package struct Compaction {
     guard length == nil else { return }
     let records = try Self.recordIDs(node)
     staleBlocks = Set(
-      try (1..<cut.start).filter { sequence in
-        guard all.has(sequence), !live.has(sequence) else { return false }
+      try all.indexes(notIn: live).filter { sequence in
+        guard sequence > 0 else { return false }
         // The key that an index has lost is made of the overwritten value.
         let entry = try bee.get(sequence: sequence)
         return entry.value != nil || !records.contains(entry.key.first ?? 0)
@@ -97,12 +87,12 @@ package struct Compaction {
   /// - Returns: the blocks that a state needs, and those of them whose values it has.
   private static func walk(
     _ bee: Hyperbee, at length: UInt64, before end: UInt64, _ visit: (Reach.Node) -> Void = { _ in }
-  ) throws -> (all: Marks, live: Marks) {
-    var (reach, all, live) = (Reach(version: length), Marks(count: end), Marks(count: end))
+  ) throws -> (all: BlockMarks, live: BlockMarks) {
+    var (reach, all, live) = (Reach(version: length), BlockMarks(), BlockMarks())
     all.add(0)
     while let node = try reach.next(in: bee) {
-      for sequence in [node.sequence] + node.entries.map(\.sequence) { all.add(sequence) }
-      for entry in node.entries { live.add(entry.sequence) }
+      for sequence in [node.sequence] + node.entries.map(\.sequence) where sequence < end { all.add(sequence) }
+      for entry in node.entries where entry.sequence < end { live.add(entry.sequence) }
       visit(node)
     }
     return (all, live)
@@ -138,36 +128,57 @@ package struct Compaction {
     if left != staleBlocks { (cut, marks, staleBlocks) = (Cut(start: cut.start, state: shown.signedLength), all, left) }
   }
 
-  /// The logs, where each is cut, and which of its earlier blocks stay.
-  private func parts() throws -> [(log: Hypercore, cut: Cut, isKept: (UInt64) -> Bool)] {
-    let store = node.store
-    func open(_ key: Fixed32) throws -> Hypercore { try store.get(key: key, isReadOnly: store.isReadOnly) }
-    var parts: [(log: Hypercore, cut: Cut, isKept: (UInt64) -> Bool)] = [
-      (view, cut, marks.has), (system, point.systemCut, systemMarks.has),
-    ]
-    parts += try logs.map { (try open($0.key), Cut(start: $0.length, state: 0), $0.needed.contains) }
-    // Each change of the indexers has left a copy of the views.
-    parts += try FormerViews.keys(of: node, limit: .max).map { (try open($0), cut, marks.has) }
+  /// A log, where it is cut, and which of its earlier blocks stay.
+  private typealias Part = (log: Hypercore, cut: Cut, isKept: (UInt64) -> Bool)
+
+  private func open(_ key: Fixed32) throws -> Hypercore {
+    try node.store.get(key: key, isReadOnly: node.store.isReadOnly)
+  }
+
+  private func parts() throws -> [Part] {
+    try [(view, cut, marks.has)] + systemParts()
+      + logs.map { (try open($0.key), Cut(start: $0.length, state: 0), $0.needed.contains) } + formerViewParts()
+  }
+
+  /// The system view and its former cores. The last state of a former core proves who was a member. Those blocks stay
+  /// in all of the cores, since a former core may read them from a later one (docs/internals/adr/0057).
+  private func systemParts() throws -> [Part] {
+    var kept = systemMarks
+    var formers: [Hypercore] = []
     for log in try FormerViews.keys(of: node, named: "_system", limit: .max).map(open) where log.length > 1 {
-      // Its last state proves who was a member.
-      guard let last = try? store.read({ try Self.walk(Hyperbee(log), at: log.length, before: log.length).all }) else {
-        continue
-      }
-      parts.append((log, Cut(start: min(log.length, point.systemCut.start), state: log.length), last.has))
+      // A node that has skipped that state has nothing to keep of it.
+      guard let last = try? node.store.read({ try Self.walk(Hyperbee(log), at: log.length, before: log.length).all })
+      else { continue }
+      kept.formUnion(last)
+      formers.append(log)
     }
-    return parts
+    return [(system, point.systemCut, kept.has)]
+      + formers.map { ($0, Cut(start: min($0.length, point.systemCut.start), state: $0.length), kept.has) }
+  }
+
+  /// The cores that the view had before the indexers changed. A core that has no state after the cut loses all blocks that
+  /// it stores itself.
+  private func formerViewParts() throws -> [Part] {
+    // Until a majority has confirmed a change of the indexers, the newest signed state is that of a former core.
+    let mayEmpty = !node.base.hasUnconfirmedPrologue
+    return try FormerViews.keys(of: node, limit: .max).map(open).map { log in
+      guard mayEmpty, log.length <= cut.state else { return (log, cut, marks.has) }
+      return (log, Cut(start: max(cut.start, log.length), state: cut.state), { _ in false })
+    }
   }
 
   /// How many blocks ``carryOut()`` would delete.
   package func blockCount() throws -> Int {
-    try parts().reduce(0) { sum, part in
-      try stride(from: 0, to: part.cut.start, by: 1 << 16).reduce(sum) { sum, start in
-        try sum
-          + part.log.storedBlockIndexes(in: start..<min(start + 1 << 16, part.cut.start), limit: .max).count {
-            !part.isKept($0)
-          }
+    var count = 0
+    for part in try parts() {
+      var start = try part.log.borrowedLength()
+      while start < part.cut.start {
+        let stored = try part.log.storedBlockIndexes(in: start..<part.cut.start, limit: 1 << 16)
+        count += stored.count { !part.isKept($0) }
+        start = stored.last.map { $0 + 1 } ?? part.cut.start
       }
     }
+    return count
   }
 
   /// Stores the cuts, so that the node fetches no earlier block any more.

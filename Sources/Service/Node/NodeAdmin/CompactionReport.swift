@@ -17,6 +17,8 @@ package struct CompactionReport {
 
   package let cut: Cut
   package var blockCount = 0
+  /// The hashes that were deleted, or 0 in a dry run; nil if all hashes stay.
+  package var hashCount: Int?
   package var freedByteCount: UInt64 = 0
   /// The overwritten values in blocks that the tree needs.
   package var staleCount = 0

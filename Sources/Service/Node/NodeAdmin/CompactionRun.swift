@@ -1,4 +1,5 @@
 import Autobase
+package import ByteCoding
 import Conflicts
 import Corestore
 import Glibc
@@ -22,6 +23,8 @@ package struct CompactionRun {
     /// A drop was interrupted before it had deleted all records.
     case unerased(collection: String)
     case conflicts(count: Int)
+    /// The hashes stay, although they were to go, because these members may need them to catch up.
+    case hashesStay(for: [HashRemoval.DependentMember])
   }
 
   package enum Failure: Error {
@@ -31,6 +34,8 @@ package struct CompactionRun {
     case diskFull(neededByteCount: UInt64)
     /// The node has not fetched all blocks that must stay.
     case lacksBlocks
+    /// The stored hashes do not prove a block that stays.
+    case damaged(log: Fixed32, block: UInt64)
   }
 
   /// The bytes of the keys in one operation.
@@ -39,23 +44,28 @@ package struct CompactionRun {
   private let host: any CompactionHost
   private let directory: String
   private let goal: Goal
+  private var dropsHashes: Bool
   private let isDryRun: Bool
   private let isTight: Bool
   private let spaceBefore: UInt64
   private var node: RegistryNode
 
-  /// - Parameter directory: the folder of the store that the host opens.
+  /// - Parameters:
+  ///   - dropsHashes: whether to delete the hashes of the deleted history, too.
+  ///   - directory: the folder of the store that the host opens.
   /// - Throws: a ``Failure``, or an error of the host or the store.
   package static func perform(
-    _ goal: Goal, in directory: String, isDryRun: Bool, host: any CompactionHost
+    _ goal: Goal, dropsHashes: Bool, in directory: String, isDryRun: Bool, host: any CompactionHost
   ) throws -> CompactionReport {
     if !isDryRun { Room(store: directory).useReserve() }
     let store = try host.openStore(isReadOnly: isDryRun)
     do {
-      var run = try Self(goal, store, directory, host)
+      var run = try Self(goal, dropsHashes, store, directory, host)
       return try run.perform()
-    } catch is Compaction.Overtaken {
+    } catch  where error is Compaction.Overtaken || error is Corestore.RowsMoved {
       throw Failure.overtaken
+    } catch let error as Hypercore.UnprovableBlock {
+      throw Failure.damaged(log: error.log, block: error.index)
     } catch StoreError.diskFull {
       // The log's checkpoint may need as much again, if an earlier release has written it or the file system keeps no space.
       throw Failure.diskFull(neededByteCount: Room.taken(by: directory + "/store.db-wal") + 2 << 20)
@@ -64,7 +74,10 @@ package struct CompactionRun {
     }
   }
 
-  private init(_ goal: Goal, _ store: Corestore, _ directory: String, _ host: any CompactionHost) throws {
+  private init(
+    _ goal: Goal, _ dropsHashes: Bool, _ store: Corestore, _ directory: String, _ host: any CompactionHost
+  ) throws {
+    self.dropsHashes = dropsHashes
     (self.goal, self.directory, self.host, isDryRun) = (goal, directory, host, store.isReadOnly)
     (spaceBefore, isTight) = (Self.space(directory), !store.isReadOnly && Room.isTight(directory))
     // Opening a node applies what its peers have sent, for which a full disk has no room. A stage leaves that to others.
@@ -76,17 +89,23 @@ package struct CompactionRun {
 
   private mutating func perform() throws -> CompactionReport {
     try checkGoal()
-    guard var plan = try makePlan(node) else {
-      return CompactionReport(cut: try node.look { try node.base.view(RegistryView.name).cut })
+    if dropsHashes, case let members = try node.look(HashRemoval(node).dependentMembers), !members.isEmpty {
+      host.notice(.hashesStay(for: members))
+      dropsHashes = false
     }
+    guard var plan = try makePlan(node) else { return try dropOnlyHashes() }
     if let count = try? conflictCount(erasedBy: plan), count > 0 { host.notice(.conflicts(count: count)) }
-    if isDryRun { return CompactionReport(cut: plan.cut, blockCount: try plan.blockCount()) }
+    if isDryRun {
+      return CompactionReport(cut: plan.cut, blockCount: try plan.blockCount(), hashCount: dropsHashes ? 0 : nil)
+    }
     try host.confirm(plan.cut)
     var (count, hasRoom) = (0, true)
+    var hashCount = 0
     // The operations below need space, so first delete what can go without them.
     if erases, isTight {
       try retrying(plan.announce)
       count = try carryOut(plan)
+      hashCount = try dropHashes()
       _ = try node.store.releaseSpace(mayTakeLong: false)
       hasRoom = try applyBacklog(renewing: &plan)
     }
@@ -111,13 +130,50 @@ package struct CompactionRun {
       usleep(500_000)
       count += try carryOut(plan)
     }
-    let isFreed = try node.store.releaseSpace(mayTakeLong: erases) || node.store.releaseSpace(mayTakeLong: erases)
+    hashCount += try dropHashes()
+    let isFreed = try releaseSpace()
     if erasesReplies, !replies.isEmpty { obstacle = obstacle ?? .newerReplies }
     return CompactionReport(
-      cut: plan.cut, blockCount: count, freedByteCount: spaceBefore - min(spaceBefore, Self.space(directory)),
+      cut: plan.cut, blockCount: count, hashCount: dropsHashes ? hashCount : nil, freedByteCount: freedByteCount,
       staleCount: plan.staleCount, keptWriteCount: erases ? plan.keptWriteCount : 0, outdatedReplyCount: replies.count,
       obstacle: plan.staleCount + plan.keptWriteCount + replies.count > 0 ? obstacle : nil, filesKeepSpace: !isFreed)
   }
+
+  /// The store has no further history to delete, but earlier compactions may have left hashes.
+  private func dropOnlyHashes() throws -> CompactionReport {
+    var report = CompactionReport(cut: try node.look { try node.base.view(RegistryView.name).cut })
+    guard dropsHashes, report.cut.start > 0 else { return report }
+    report.hashCount = 0
+    guard !isDryRun else { return report }
+    try host.confirm(report.cut)
+    report.hashCount = try dropHashes()
+    report.filesKeepSpace = try !releaseSpace()
+    report.freedByteCount = freedByteCount
+    return report
+  }
+
+  /// - Returns: how many hashes were deleted; on a full disk, only those after the last step that found no space.
+  private func dropHashes() throws -> Int {
+    guard dropsHashes else { return 0 }
+    var count = 0
+    while true {
+      let before = Self.space(directory)
+      do {
+        try retrying { count += try HashRemoval(node).carryOut() }
+        return count
+      } catch StoreError.diskFull(let path) {
+        // As in `carryOut`, give up only when nothing goes any more.
+        guard Self.space(directory) < before else { throw StoreError.diskFull(path: path) }
+      }
+    }
+  }
+
+  /// - Returns: false if the files keep some of the space, also at a second attempt.
+  private func releaseSpace() throws -> Bool {
+    try node.store.releaseSpace(mayTakeLong: erases) || node.store.releaseSpace(mayTakeLong: erases)
+  }
+
+  private var freedByteCount: UInt64 { spaceBefore - min(spaceBefore, Self.space(directory)) }
 
   private func checkGoal() throws {
     if case .keepStates(let first) = goal {

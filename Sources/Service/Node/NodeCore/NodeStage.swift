@@ -22,7 +22,7 @@ package enum NodeStage: String, CaseIterable, Sendable {
     case "-s", "--store", "--storage", "--sync", "-q", "--quiet", "--errors", "--color", "--colour", "--json": true
     case "--ack-interval", "--ack-threshold", "--write-delay": self == .order
     case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd",
-      "--backup", "--backup-secrets", "--keep-backups", "--keep-history":
+      "--backup", "--backup-secrets", "--keep-backups", "--keep-history", "--drop-hashes":
       self == .peers
     // The `peers` stage admits callers that have a permission, and the `calls` stage decides what they may do.
     case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",

@@ -290,7 +290,11 @@ package final class SparseView: @unchecked Sendable {
 
   /// The signed head and the given stored blocks, with their proofs.
   func excerpt(_ indexes: Set<UInt64>) throws -> Excerpt {
-    try Excerpt(decoding: connections.perform { [core] in try Excerpt(of: core.log, blocks: indexes).encoded() })
+    // Blocks that were stored under an earlier head may lack the nodes that connect them to the present head.
+    connections.perform { [core] in core.link(blocks: indexes) }
+    let isLinked = connections.wait(within: connections.timeoutMilliseconds) { [core] in core.isLinking ? nil : true }
+    guard isLinked != nil else { throw lateness(of: nil) }
+    return try Excerpt(decoding: connections.perform { [core] in try Excerpt(of: core.log, blocks: indexes).encoded() })
   }
 
   package func manifest() -> Manifest? { connections.perform { [core] in core.log.manifest } }

@@ -10,6 +10,7 @@ struct JobCommands: ScheduledJobs {
   let historyMilliseconds: UInt64?
   private let folder: String
   private let backupOptions: [String]
+  private let compactionOptions: [String]
   /// Found at the start: after an upgrade, this process no longer has a path.
   private let program = System.sibling("registry-admin") ?? "registry-admin"
 
@@ -20,6 +21,7 @@ struct JobCommands: ScheduledJobs {
     folder = options.folder ?? ""
     backupTarget = options.folder.map { (Folder.absolute($0), options.includesSecrets) }
     backupOptions = secrets + (options.backupAge.map { ["--keep-within=\($0)"] } ?? [])
+    compactionOptions = options.dropsHashes ? ["--drop-hashes"] : []
     historyMilliseconds = options.historyAge.map { UInt64($0.milliseconds) }
   }
 
@@ -51,7 +53,7 @@ struct JobCommands: ScheduledJobs {
   }
 
   func compact(store: String, before length: UInt64) -> JobResult {
-    run(["compact", "--store=\(store)", "--before=\(length)", "--yes"])
+    run(["compact", "--store=\(store)", "--before=\(length)", "--yes"] + compactionOptions)
   }
 
   private func run(_ arguments: [String]) -> JobResult {

@@ -23,6 +23,9 @@ struct JobOptions: ParsableArguments {
     transform: DurationArgument.age)
   var historyAge: DurationArgument?
 
+  @Flag(name: .customLong("drop-hashes"), help: "With --keep-history: also delete the hashes of the deleted history.")
+  var dropsHashes = false
+
   var given: [String] {
     [("--backup", folder != nil), ("--keep-history", historyAge != nil)].filter(\.1).map(\.0)
   }
@@ -31,6 +34,7 @@ struct JobOptions: ParsableArguments {
     if folder == nil, includesSecrets || backupAge != nil {
       throw ValidationError("\(includesSecrets ? "--backup-secrets" : "--keep-backups") needs --backup")
     }
+    if dropsHashes, historyAge == nil { throw ValidationError("--drop-hashes needs --keep-history") }
     for (option, age) in [("--keep-backups", backupAge), ("--keep-history", historyAge)] where age?.milliseconds == 0 {
       throw ValidationError("\(option) takes an age above 0, such as 30d")
     }

@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import Corestore
 import HypercoreCrypto
 import RegistryNode
 import ToolKit
@@ -7,6 +8,9 @@ import ToolKit
 /// The names of a registry's nodes, and which of them are up according to the running node. Without a running node,
 /// the names come from the store, and it is unknown which nodes are up.
 struct KnownNodes {
+  /// Any disk that a node can work on has room for the copy of a smaller database.
+  private static let largeStoreByteCount: UInt64 = 8 << 20
+
   let isMeasured: Bool
   private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
@@ -72,6 +76,24 @@ struct KnownNodes {
     for objection in StopCheck(live, at: localKey, indexerSets: indexerSets)?.objections(to: key) ?? [] {
       Messages.warning("the cluster still needs \(beside(options.text(key))): \(objection)")
     }
+  }
+
+  /// The warnings about members that may not be able to follow a change of the indexers.
+  ///
+  /// - Parameter leaving: a member that need not follow.
+  func roomWarnings(at node: RegistryNode, except leaving: Fixed32?, _ options: OutputOptions) throws -> [String] {
+    let check = check(at: node)
+    var warnings = try check.membersWithoutRoom().filter { $0 != leaving }.map {
+      "\(beside(options.text($0))) has no space left on its disk, and follows the change only when it has some"
+    }
+    guard let size = node.directory.map({ Room.taken(by: $0 + "/store.db") }), size >= Self.largeStoreByteCount else {
+      return warnings
+    }
+    warnings += try check.membersThatCopyViews().filter { $0 != leaving }.map {
+      "\(beside(options.text($0))) runs an earlier release, which copies the database at this change: "
+        + "it stops signing unless up to \(sizeText(2 * size)) are free on its disk"
+    }
+    return warnings
   }
 
   func error(_ refusal: MemberRefusal, _ options: OutputOptions) -> ToolError {

@@ -31,6 +31,8 @@ struct Membership {
     /// False if the writer already has the requested role.
     let isNeeded: Bool
     let endsBackups: Bool
+    /// About members that may lack the disk space for a change of the indexers.
+    let roomWarnings: [String]
     /// The indexers whose votes counted before the change, and those that remain without the writer.
     let indexers: (active: [Fixed32], remaining: [Fixed32])
   }
@@ -79,11 +81,14 @@ struct Membership {
     let (member, isPending) = (try node.presentMember(key), node.base.info.pendingIndexers.contains(key))
     let endsBackups = try change == .remove && nodes.backupsEnd(with: key, at: node)
     let indexers = (node.base.activeIndexers, node.base.info.indexers.map(\.key).filter { $0 != key })
+    let changesIndexers = (change == .add) != node.base.info.indexers.contains { $0.key == key }
+    let roomWarnings =
+      try changesIndexers ? nodes.roomWarnings(at: node, except: change == .remove ? key : nil, options) : []
     do {
       let isNeeded = try WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
       return Plan(
         key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded, endsBackups: endsBackups,
-        indexers: indexers)
+        roomWarnings: isNeeded ? roomWarnings : [], indexers: indexers)
     } catch let refusal as MemberRefusal {
       throw nodes.error(refusal, options)
     }
@@ -116,6 +121,7 @@ struct Membership {
       try output.line("would \(words.deed)")
     }
     try output.flush()
+    for warning in plan.roomWarnings { Messages.warning(warning) }
     if plan.endsBackups { plan.nodes.warnOfEndingBackups(with: plan.key, options) }
     if change == .remove, case let (active, remaining) = plan.indexers {
       let sets = (verdict?.isFinal == false ? [active] : []) + [remaining]

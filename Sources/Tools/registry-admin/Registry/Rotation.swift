@@ -28,6 +28,8 @@ extension RotateCommand {
     /// Whether a replacement that was appended before is in effect.
     var isFinal = false
     var endsBackups = false
+    /// About members that may lack the disk space for a change of the indexers.
+    var roomWarnings: [String] = []
     var stages: [Quorum] = []
     var refusal: ToolError?
   }
@@ -56,6 +58,7 @@ extension RotateCommand {
     try report(plan, verdict, access)
     if let refusal = plan.refusal, !isForced { throw refusal }
     defer { access.warn(plan.evidence.nodes) }
+    for warning in plan.roomWarnings { Messages.warning(warning) }
     if plan.endsBackups { plan.evidence.nodes.warnOfEndingBackups(with: plan.lost, options) }
     guard !plan.isDone else { return }
     let open = plan.stages.filter { $0.phase == .during || $0.phase == .before && verdict?.isFinal == false }
@@ -93,6 +96,7 @@ extension RotateCommand {
     }
     plan.isPlain = try node.isPlainWriter(lost)
     plan.endsBackups = try nodes.backupsEnd(with: lost, successor: new, at: node)
+    plan.roomWarnings = try plan.isPlain ? [] : nodes.roomWarnings(at: node, except: lost, options)
     plan.isKnown = members.contains { $0.key == new && $0.member.length > 0 }
     // A plain writer can take the place of an indexer.
     if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {

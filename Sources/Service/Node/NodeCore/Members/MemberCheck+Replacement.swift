@@ -53,7 +53,8 @@ extension MemberCheck {
     if during.contains(new), !isUp(new) { plan.objections.append(.successorDown) }
     plan.objections += old.filter(isInUse).map { .stillUp($0) }
     guard plan.objections.isEmpty else { return plan }
-    let refusals = try old.map(refusalOfLoss) + [isPlain ? nil : refusalOfVote(for: new)]
+    var refusals = try old.map(refusalOfLoss) + [isPlain ? nil : refusalOfVote(for: new)]
+    if Set(after) != Set(next) { refusals += try [during, after].map { try refusalForLackOfRoom(among: $0, new) } }
     plan.objections = refusals.compactMap { $0.map { .member($0) } }
     return plan
   }

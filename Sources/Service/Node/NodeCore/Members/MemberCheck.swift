@@ -22,7 +22,7 @@ package struct MemberCheck {
   /// All nodes that the running node has heard of, members or not.
   package var heardNodes: () -> [LiveStatus.Node] = { [] }
   let node: RegistryNode
-  private let known: (Fixed32) throws -> LiveStatus.Node?
+  let known: (Fixed32) throws -> LiveStatus.Node?
 
   /// - Parameter known: returns a node's last heartbeat. The store has only those of members.
   package init(_ node: RegistryNode, known: @escaping (Fixed32) throws -> LiveStatus.Node?) {
@@ -41,6 +41,7 @@ package struct MemberCheck {
     case .add:
       if !isForced, let refusal = try refusalOfVote(for: key) { throw refusal }
       try requireRoom(for: key)
+      try requireDiskSpace(among: indexers + [key], key)
       // The vote of a plain writer that has written counts at once.
       if isPlain, member?.length ?? 0 > 0 { try requireMajority(of: indexers + [key], change, key) }
       return [.addWriter(key.bytes)]
@@ -140,8 +141,14 @@ package struct MemberCheck {
     case .notAWriter: throw MemberRefusal(node.base.activeIndexers.contains(key) ? .alreadyLeaving : .notAWriter, key)
     case .lastIndexer: throw MemberRefusal(.lastIndexer(change), key)
     case .tooFewLeft, nil:
-      try requireMajority(of: node.base.info.indexers.map(\.key).filter { $0 != key }, change, key)
+      let remaining = node.base.info.indexers.map(\.key).filter { $0 != key }
+      try requireMajority(of: remaining, change, key)
+      try requireDiskSpace(among: remaining, key)
     }
+  }
+
+  private func requireDiskSpace(among indexers: [Fixed32], _ key: Fixed32) throws {
+    if !isForced, let refusal = try refusalForLackOfRoom(among: indexers, key) { throw refusal }
   }
 
   private func requireMajority(of indexers: [Fixed32], _ change: Change, _ key: Fixed32) throws {

@@ -14,6 +14,7 @@ package struct MemberRefusal: Error {
     case missingProgram(String)
     case tooMany(TooManyIndexers)
     case noMajority(MemberCheck.Change, silent: [Fixed32], needed: Int)
+    case noRoom([Fixed32], needed: Int)
     case lastCopy(of: String, more: Int)
   }
 
@@ -30,7 +31,7 @@ package struct MemberRefusal: Error {
     case .viewDiffers, .tooOld, .missingProgram: .viewDiffers
     case .lastIndexer, .lastIndexerReplaced: .lastIndexer
     case .tooMany: .tooManyIndexers
-    case .noMajority, .lockedOut: .tooFewLeft
+    case .noMajority, .noRoom, .lockedOut: .tooFewLeft
     case .lastCopy: .lastCopy
     }
   }
@@ -58,6 +59,9 @@ package struct MemberRefusal: Error {
     case .noMajority(let change, let silent, let needed):
       "nothing would become final: after the \(change == .remove ? "removal" : "change") \(needed) indexers must vote, "
         + "but these are silent: \(silent.map(name).joined(separator: ", "))"
+    case .noRoom(let full, let needed):
+      "signing would stop: after the change \(needed) indexers must vote, but these have no space left on their disks: "
+        + full.map(name).joined(separator: ", ")
     case .lastCopy(let version, let more):
       "\(name(key)) has the last replica of \(version)\(more > 0 ? ", and of \(more) more" : "")"
     }
@@ -94,6 +98,11 @@ package struct MemberRefusal: Error {
       [
         "start them first, or replace a lost one with `registry-admin rotate`",
         "\(force) \(change == .remove ? "removes" : "makes") it anyway; nothing then becomes final until enough of them are back",
+      ]
+    case .noRoom:
+      [
+        "free some space there first; `registry-admin status` at that node says what fills its store",
+        "\(force) goes on anyway; nothing then becomes final until enough of them have space",
       ]
     case .lastCopy:
       [

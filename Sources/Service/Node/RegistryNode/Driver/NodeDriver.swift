@@ -1,4 +1,5 @@
 public import Autobase
+import Basics
 public import ByteCoding
 import Corestore
 import Hypercore
@@ -169,6 +170,15 @@ public final class NodeDriver {
   public func start(at now: UInt64) {
     order?.onEvent = { [unowned self] in onEvent?($0) }
     order?.divergence.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.adoption.onDeletion = { [unowned self] count in
+      onNotice("I have deleted \(counted(count, "old block")) of a view, whose hashes no peer has kept", "history")
+    }
+    replicator.onPeerBeforeCut = { [unowned self] stream in
+      let peer = stream.remotePublicKey.map { "the peer \(KeyIdentifier.encode($0))" } ?? "a peer"
+      onNotice(
+        "I cannot upgrade \(peer): its logs end before the history that I keep. A node or tool of hypertools catches up "
+          + "by itself; a JavaScript peer needs another peer or an empty storage", "peer-before-cut")
+    }
     order?.divergence.card = { [unowned self] in card(of: $0) }
     order?.voter.card = { [unowned self] in card(of: $0) }
     startTime = now

@@ -27,7 +27,7 @@ final class OrderPart {
   /// The limits of the last hold, which stay until a fast-forward has had its chance to skip the held entries.
   private var held: [Fixed32: Int]?
   private var releaseTime: UInt64?
-  private var adoption = CutAdoption()
+  var adoption = CutAdoption()
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
   private var changeCount: UInt64 = 0

@@ -76,6 +76,8 @@ package struct ChangeSource {
     guard let signed = position.signed else { return .found }
     let last = position.asSigned.signed ?? signed
     if last.hash == nil, try !hasOneHistory() { return .lost }
+    // A compaction may have dropped the hashes that show whether this history has had that state.
+    if last.length < cut.start, last.hash != nil, (try? treeHash(last.length)) == nil { return .lost }
     let isHere = try last.length <= log.length && (last.hash == nil || state(at: last.length) == last)
     if signed.length > signedLength { return isHere && last.hash != nil ? .unsigned : .ahead }
     guard isHere else { return .lost }
