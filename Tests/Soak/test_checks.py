@@ -1,5 +1,6 @@
 """Each check on small histories: one that keeps its promise, and those that break it. And what a run expects of an old node."""
 
+import json
 import os
 import shlex
 import shutil
@@ -252,6 +253,15 @@ class Others(Case):
         self.passes(ready("ok"), ready("behind"), ready("stage", "killed order"))
         self.fails("readiness", ready("quorum"))
         self.fails("readiness", ready("ok", "killed order"))
+
+    def test_hashes_go_when_asked_and_only_then(self) -> None:
+        def compact(options: str, start: int = 9, **report: Any) -> Entry:
+            output = json.dumps({"historyStart": start, **report})
+            return Entry(1, "command", "n1", f"compact {options}", 0, 0, "done", {"output": output})
+
+        self.passes(compact("--drop-hashes", dropsHashes=True, hashes=5), compact("--drop-hashes", start=0), compact("--yes"))
+        self.fails("hashes", compact("--drop-hashes", dropsHashes=False, hashes=0))
+        self.fails("hashes", compact("--yes", dropsHashes=True, hashes=5))
 
     def test_waits_end(self) -> None:
         for kind in ("signing", "alarm", "recovery", "followers"):

@@ -1,5 +1,6 @@
 """The promises. Each check takes a whole history, and yields a text for each place that breaks its promise."""
 
+import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from itertools import groupby
@@ -192,6 +193,18 @@ def readiness(entries: Entries) -> Iterator[str]:
             yield f"gives a wrong answer for /ready: {entry}"
 
 
+def hashes(entries: Entries) -> Iterator[str]:
+    """A compaction drops hashes if it is asked to, and only then. Nodes compact only when all members have the same release."""
+    for entry in of(entries, "command"):
+        if entry.key.startswith("compact") and entry.outcome == "done" and entry.data.get("output"):
+            report = json.loads(entry.data["output"])
+            is_asked = "--drop-hashes" in entry.key.split()
+            if is_asked and report["historyStart"] > 0 and not report.get("dropsHashes"):
+                yield f"has kept the hashes: {entry}"
+            if not is_asked and (report.get("dropsHashes") or report.get("hashes")):
+                yield f"has dropped hashes unasked: {entry}"
+
+
 def in_time(*kinds: str) -> Callable[[Entries], Iterator[str]]:
     """The waits of these kinds have ended."""
     return lambda entries: (f"waited in vain: {entry}" for entry in of(entries, *kinds) if entry.outcome != "done")
@@ -235,6 +248,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "renames": renames,
     "privacy": privacy,
     "readiness": readiness,
+    "hashes": hashes,
     "signing": signing,
     "alarm": in_time("alarm"),
     "recovery": in_time("setup", "recovery"),

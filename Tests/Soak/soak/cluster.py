@@ -37,6 +37,8 @@ class Cluster:
         self.links = Links(scenario.delay / 1000, lambda: {
             process.pid: node.name for node in self.made for process in list(node.running.values())})
         self.token = ""
+        # Timing changes what the other events draw. A generator of its own lets the seed decide which compactions drop hashes.
+        self.hash_choices = Random(f"drop-hashes {scenario.seed}")
         self.fetched: list[str] = []  # the requests that the upstream has had
         Path("upstream").mkdir()
         self.upstream = Hub(Path("upstream").absolute(), self.fetched.append)
@@ -152,7 +154,7 @@ class Cluster:
         with self.history.record("command", node.name, " ".join(arguments)) as entry:
             result = self.processes.run(node.tools, "registry-admin", *arguments, "--store", node.store, limit=self.patience)
             entry.outcome = "done" if result.status == 0 else "broken" if strict and result.status != 3 else "unknown"
-            entry.data.update(status=result.status, error=result.errors)
+            entry.data.update(status=result.status, error=result.errors, output=result.output)
         return result.status == 0
 
     def http(self, node: Node, method: str, path: str, timeout: float, body: Any = None, **headers: str) -> Response:

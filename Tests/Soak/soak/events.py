@@ -8,7 +8,7 @@ from itertools import combinations
 from pathlib import Path
 from typing import NamedTuple
 
-from . import mistakes, models, rot
+from . import mistakes, models, records, rot
 from .cluster import Cluster
 from .episode import Episode
 from .history import Entry
@@ -255,16 +255,29 @@ def spoil(episode: Episode) -> Iterator[None]:
 
 
 def compact(episode: Episode) -> Iterator[None]:
-    """One node gives up all its history, or all give up most of it."""
-    cluster, nodes, kept = episode.cluster, episode.sound(), 400
+    """One node gives up all its history, or all give up most of it. Half of the time, the hashes of that history go too."""
+    cluster, nodes = episode.cluster, episode.sound()
     episode.is_compacted = True
+    drops_hashes = cluster.hash_choices.random() < 0.5 and cluster.all_know("--drop-hashes")
     # Somebody must still have the changes that are not collected yet.
-    if episode.random.random() < 0.5 and "lost" not in episode.harmed.values():
-        nodes, kept = [episode.random.choice(nodes)], 0
+    is_alone = episode.random.random() < 0.5 and "lost" not in episode.harmed.values()
+    if is_alone:
+        nodes = [episode.random.choice(nodes)]
+    elif drops_hashes:
+        # Hashes matter to a node whose logs end before the cut. These writes let the cut pass the nodes that are harmed.
+        for node in 2 * cluster.in_majority(nodes):
+            cluster.wait("signing", node, "a write is signed", lambda: records.probe(episode.caller(node)))
+        episode.changes.collect()
+    collected = episode.changes.length
     for node in nodes:
         episode.changes.collect_conflicts()
         episode.changes.collect()
-        cluster.attempt(node, "compact", "--keep-changes", str(kept), "--yes", "--timeout", "5s", strict=True)
+        goal = ["--keep-changes", "0" if is_alone else "400"]
+        if drops_hashes and not is_alone:
+            view = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store, node=node).lines()[0]
+            goal = ["--before", str(min(collected, view["signedLength"]))]
+        cluster.attempt(node, "compact", *goal, *["--drop-hashes"] * drops_hashes, "--yes", "--json", "--timeout", "5s",
+                        strict=True)
     yield
     for node in nodes:
         start = max(log.get("historyStart", 0) for log in cluster.admin(node, "status", "--json").lines()[0]["logs"]

@@ -54,12 +54,13 @@ class Tools:
                 shutil.copy(source / name, folder / name)
         self._version = numbers(self._ask("rpc-serve", "--version"))
         self._help = self._ask("rpc-call", "--help") + self._ask("rpc-serve", "--help")
+        self._help += self._ask("registry-admin", "compact", "--help")
 
-    def _ask(self, tool: str, option: str) -> str:
-        return subprocess.run([self.folder / tool, option], capture_output=True, text=True).stdout
+    def _ask(self, tool: str, *arguments: str) -> str:
+        return subprocess.run([self.folder / tool, *arguments], capture_output=True, text=True).stdout
 
     def knows(self, feature: str) -> bool:
-        """Whether the tools have what came with a release, as 0.3.0, or with an option of rpc-call or rpc-serve.
+        """Whether the tools have what came with a release, as 0.3.0, or with an option of rpc-call, rpc-serve or compact.
 
         Only an option tells the two releases of 0.2.0 apart.
         """
