@@ -17,7 +17,7 @@ struct LogRole {
     case classicInput = "classic-input"
     case classicOutput = "classic-output"
     case plain
-    /// None of its blocks is here, and nothing else tells.
+    /// Its first block is not here, and nothing else tells.
     case unknown
   }
 
@@ -44,6 +44,19 @@ struct LogRole {
     }
   }
 
+  /// As far as a log of a store tells. If the log lacks its first block, its newest block tells a writer or a tree.
+  init(of log: Hypercore) {
+    // A block that cannot be read tells nothing, and the list of logs must still be shown.
+    let first = try? log.get(0)
+    self.init(manifest: log.manifest, firstBlock: first)
+    guard kind == .unknown, log.length > 1, let newest = try? log.get(log.length - 1) else { return }
+    if (try? Hyperbee.holdsTree(log)) == true {
+      kind = .tree
+    } else if let message = try? OplogMessage(decoding: newest), !message.heads.isEmpty {
+      kind = .writer
+    }
+  }
+
   /// For people.
   func text(_ keyText: (Fixed32) -> String) -> String {
     let words = kind.rawValue.split(separator: "-").joined(separator: " ")
@@ -60,7 +73,7 @@ extension LogRole {
     var roles: [Fixed32: LogRole] = [:]
     var bases: [Fixed32: [Hypercore]] = [:]
     for log in logs {
-      roles[log.key] = LogRole(manifest: log.manifest, firstBlock: try? log.get(0))
+      roles[log.key] = LogRole(of: log)
       if let base = try log.baseKey() { bases[base, default: []].append(log) }
     }
     for (base, logs) in bases {

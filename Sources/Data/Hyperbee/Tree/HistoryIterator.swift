@@ -18,6 +18,8 @@ public struct HistoryIterator {
   package struct Past {
     package let cut: Cut
     package let has: (UInt64) throws -> Bool
+    /// Takes the blocks that were not kept from the start of a range, or in reverse from its end. It may leave some of them.
+    package var withoutGap: (_ range: Range<UInt64>, _ reverse: Bool) throws -> Range<UInt64> = { range, _ in range }
 
     /// - Parameter has: whether a block before the cut was kept. Unlike reading, it must make nobody fetch one.
     package init(_ cut: Cut, has: @escaping (UInt64) throws -> Bool) { (self.cut, self.has) = (cut, has) }
@@ -56,7 +58,13 @@ public struct HistoryIterator {
     let version = bee.version
     var end = min(upper ?? version, version)
     while lower < end, try isGivenUp(reverse ? end - 1 : lower) {
-      if reverse { (upper, end) = (end - 1, end - 1) } else { lower += 1 }
+      if reverse {
+        end = try past?.withoutGap(lower..<end - 1, true).upperBound ?? end - 1
+        upper = end
+      } else {
+        let endOfPast = min(end, past?.cut.start ?? end)
+        lower = try past?.withoutGap(lower + 1..<endOfPast, false).lowerBound ?? lower + 1
+      }
     }
     guard remaining > 0, lower < end else { return nil }
     let sequence = reverse ? end - 1 : lower

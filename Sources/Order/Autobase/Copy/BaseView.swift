@@ -52,7 +52,7 @@ extension SignedState {
         if name?.isExactly(wanted) == true { return view }
       } else if encryption == nil || name != nil {
         let plain = DecryptedLog(log, manifest.flatMap { cipher(of: view, $0) })
-        if try info.views.count == 1 || Hyperbee.isHyperbee(plain) { fitting.append(view) }
+        if try info.views.count == 1 || Hyperbee.holdsTree(plain, avoidsHeader: true) { fitting.append(view) }
       }
     }
     guard fitting.count == 1 else {

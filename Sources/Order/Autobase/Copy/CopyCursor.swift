@@ -10,7 +10,7 @@ package protocol PartialCopy: ReadableLog {
 extension Hypercore: PartialCopy {}
 
 /// Visits each block of a ``PartialCopy`` once, in whatever order the blocks arrive.
-struct CopyCursor {
+package struct CopyCursor {
   private static let portion = 1_000
 
   /// That of the log at the last visit.
@@ -18,10 +18,12 @@ struct CopyCursor {
   private var fork: UInt64 = 0
   private var gaps: [Range<UInt64>] = []
 
+  package init() {}
+
   func hasMore(in log: any PartialCopy) -> Bool { !gaps.isEmpty || log.length != length || log.fork != fork }
 
   /// - Parameter visit: returns false to get the block, and those after it, another time.
-  mutating func advance(in log: any PartialCopy, _ visit: (UInt64) throws -> Bool) throws {
+  package mutating func advance(in log: any PartialCopy, _ visit: (UInt64) throws -> Bool) throws {
     if log.fork != fork || log.length < length { (length, fork, gaps) = (0, log.fork, []) }
     var open = exchange(&gaps, with: [])
     if case let end = log.length, end > length {

@@ -1,3 +1,4 @@
+import Hyperbee
 public import Hypercore
 
 /// A log that decrypts its blocks as they are read.
@@ -22,4 +23,8 @@ public final class DecryptedLog: ReadableLog {
 
   public func snapshot() throws -> any ReadableLog { DecryptedLog(try log.snapshot(), cipher) }
   public func reading<R>(_ body: () throws -> R) throws -> R { try log.reading(body) }
+}
+
+extension DecryptedLog: GappedLog {
+  package func firstCandidate(in range: Range<UInt64>) throws -> UInt64? { try log.skippingGap(in: range) }
 }

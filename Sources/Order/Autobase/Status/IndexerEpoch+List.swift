@@ -7,9 +7,9 @@ extension IndexerEpoch {
   ///
   /// - Parameter bootstrap: the key of the base.
   /// - Returns: nil if the log is not a system view, or ends within the blocks of one node.
-  /// - Throws: `LogError.blockNotAvailable` if a block is not stored.
+  /// - Throws: `LogError.blockNotAvailable` if a block after the header is not stored.
   public static func list(system log: any ReadableLog, bootstrap: Fixed32) throws -> [IndexerEpoch]? {
-    guard log.length > 1, try Hyperbee.isHyperbee(log) else { return nil }
+    guard log.length > 1, try Hyperbee.holdsTree(log) else { return nil }
     let bee = Hyperbee(log)
     guard let info = try SystemView.info(at: log.length, bee) else { return nil }
     return try list(bee, length: log.length, info, from: 0, bootstrap: bootstrap)
@@ -18,7 +18,7 @@ extension IndexerEpoch {
   /// Does the same for the state with this length and info. Reads the blocks one by one, newest first.
   ///
   /// - Parameter start: length of the system view at which the first set is already in effect.
-  fileprivate static func list(
+  static func list(
     _ bee: Hyperbee, length: UInt64, _ info: SystemInfo, from start: UInt64, bootstrap: Fixed32
   ) throws -> [IndexerEpoch] {
     func indexers(_ info: SystemInfo) -> [Fixed32] { info.members == 0 ? [bootstrap] : info.indexers.map(\.key) }

@@ -45,12 +45,21 @@ struct OrderStart {
 
   /// Returns that state of the base, and the sets of indexers from there on.
   func find(in base: Autobase) throws -> (start: GraphStart, epochs: [IndexerEpoch]) {
+    try find { length in
+      let info = length == end ? endInfo : try base.system.info(at: length)
+      return (try base.graphStart(at: length, info), try base.indexerEpochs(from: length))
+    }
+  }
+
+  /// Returns what `begin` makes of the oldest suitable state.
+  ///
+  /// - Parameter begin: gets the length of the system view, and throws `LogError.blockNotAvailable` if it lacks a block of that view.
+  func find<Start>(_ begin: (UInt64) throws -> Start) throws -> Start {
     var lowest: UInt64 = 0
     while true {
       let length = try lowest == 0 && areLogsWhole ? 0 : signedLength { length, _ in length >= lowest } ?? end
       do {
-        let info = length == end ? endInfo : try base.system.info(at: length)
-        return (try base.graphStart(at: length, info), try base.indexerEpochs(from: length))
+        return try begin(length)
       } catch LogError.blockNotAvailable(let index, _) where length < end {
         // The info of a state is in the last block before its length.
         lowest = max(index + 2, length + 1)

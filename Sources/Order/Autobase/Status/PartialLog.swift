@@ -3,7 +3,7 @@ import Hyperbee
 package import Hypercore
 
 /// The first blocks of a log, as far as they are stored, and the hashes of the others.
-package final class PartialLog: ReadableLog {
+package final class PartialLog: GappedLog {
   package enum Piece {
     case block(UInt64, [UInt8])
     /// A subtree whose blocks are missing.
@@ -33,6 +33,10 @@ package final class PartialLog: ReadableLog {
     return try log.block(at: index)
   }
 
+  package func firstCandidate(in range: Range<UInt64>) throws -> UInt64? {
+    try log.skippingGap(in: range.clamped(to: 0..<min(length, log.length)))
+  }
+
   func prefix(_ length: UInt64) -> PartialLog { PartialLog(log, key: key, length: length, node: node) }
 
   private func stored(_ index: UInt64) throws -> [UInt8]? {
@@ -56,7 +60,7 @@ package final class PartialLog: ReadableLog {
             (next, byteCount) = (next + 1, byteCount + block.count + 1)
             continue
           }
-          let end = try (next + 1..<length).first { try stored($0) != nil } ?? length
+          let end = try nextBlock(in: next..<length)?.index ?? length
           for index in FlatTree.Roots(from: next, to: end) {
             guard let node = try node(index) else { throw LogError.blockNotAvailable(index: next, length: length) }
             pieces.append(.gap(node))

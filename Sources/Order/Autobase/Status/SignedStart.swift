@@ -79,7 +79,7 @@ package final class SignedStart {
       Hyperbee(system), end: system.length, info, members.map(\.key), messages: { PlainMessages(log: log($0)) },
       firstStored: { try log($0).firstStored(below: $1) })
     let view = info.views.first.map { log($0.key).prefix($0.length) } ?? .empty()
-    let isDatabase = info.views.isEmpty || info.views.count == 1 && (try? Hyperbee.isHyperbee(view)) == true
+    let isDatabase = info.views.isEmpty || info.views.count == 1 && (try? Hyperbee.holdsTree(view)) == true
     let start = try search.areLogsWhole || !isDatabase ? nil : find(search, system: system, view: view)
     return (Dictionary(members.map { ($0.key, $0.member) }) { $1 }, start)
   }
@@ -120,7 +120,8 @@ extension SystemInfo {
   fileprivate var viewLength: UInt64 { views.first?.length ?? 0 }
 }
 
-private struct PlainMessages: MessageSource {
+/// The messages of a log whose blocks need no decryption.
+struct PlainMessages: MessageSource {
   let log: any ReadableLog
   var length: UInt64 { log.length }
   func message(_ length: UInt64) throws -> OplogMessage { try OplogMessage(decoding: log.block(at: length - 1)) }

@@ -166,7 +166,9 @@ extension View {
   /// How much of its past the store has given up.
   package var cut: Cut { (try? (storage as? StoredView)?.core.cut()) ?? .none }
 
-  package var past: HistoryIterator.Past { .init(cut, has: (storage as? StoredView)?.core.keptBlocks() ?? has) }
+  package var past: HistoryIterator.Past {
+    (storage as? StoredView).map { .init(of: $0.core, cut: cut) } ?? .init(cut, has: has)
+  }
 
   /// Forgets the needed blocks, because the engine tries again or continues without them.
   func clearNeeded() { needed.removeAll() }

@@ -1,6 +1,7 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Corestore
 import Hypercore
 import Registry
 
@@ -33,20 +34,44 @@ struct IndexerSearch {
     if let epochs = newestCopy(of: bootstrap).flatMap({ try? logs.system($0, of: bootstrap)?.epochs() }) {
       return .known(epochs)
     }
+    if let epochs = epochsAfterGap(bootstrap) { return .known(epochs) }
     if OperationNames.beginsWithSchema(logs.inputs) || count(where: isOnlyOfDatabases) > 0 {
       return try epochs(MemberBase(bootstrap: bootstrap))
     }
     let newest = systemKeys.newest
     if !newest.isEmpty, let epochs = try replay(bootstrap, newest) { return .known(epochs) }
     let linked = logs.encryption == nil ? [] : newest.compactMap { logs.manifest($0)?.linked?.first }
-    return .unknown(missing: newest.sorted() + Set(linked).sorted())
+    let missing = newest.sorted() + Set(linked).sorted()
+    return try hasGap(in: newest, of: bootstrap) ? .hidden(by: missing) : .unknown(missing: missing)
+  }
+
+  /// The sets of indexers by a copy of the system core that has a gap, if the indexers have changed only after that gap.
+  private func epochsAfterGap(_ bootstrap: Fixed32) -> [IndexerEpoch]? {
+    // A copy that cannot be read leaves the other ways.
+    let epochs = newestCopy(of: bootstrap).flatMap { try? logs.system($0, of: bootstrap)?.epochsAfterGap() }
+    guard let epochs, epochs.count == systemKeys.all.count, epochs[0].indexers == [bootstrap] else { return nil }
+    return epochs
+  }
+
+  /// Whether one of these system cores is among the logs, but lacks blocks.
+  private func hasGap(in cores: Set<Fixed32>, of bootstrap: Fixed32) throws -> Bool {
+    try cores.contains { key in
+      do {
+        _ = try logs.system(key, of: bootstrap)?.epochs()
+        return false
+      } catch LogError.blockNotAvailable {
+        return true
+      } catch  where !(error is StoreError) {
+        return false
+      }
+    }
   }
 
   /// The latest of the system cores that may be the newest; nil unless the logs have them all.
   func newestCopy(of bootstrap: Fixed32) -> Fixed32? {
     var found: [(key: Fixed32, rank: (UInt64, UInt64, UInt64))] = []
     for key in systemKeys.newest {
-      guard let info = try? logs.system(key, of: bootstrap)?.state()?.info, let log = try? logs.storedLog(key) else {
+      guard let info = try? logs.system(key, of: bootstrap)?.info(), let log = try? logs.storedLog(key) else {
         return nil
       }
       // A new core begins with all blocks of the one before it, unless the indexers were replaced by force.
@@ -104,11 +129,7 @@ struct IndexerSearch {
 
   private func count(where isCounted: ([UInt8]) -> Bool) -> Int {
     logs.inputs.reduce(0) { count, log in
-      count
-        + (0..<log.length).count { seq in
-          guard let message = try? OplogMessage(decoding: try log.block(at: seq)) else { return false }
-          return message.value.map(isCounted) ?? false
-        }
+      count + log.storedMessages().count { $0.message.value.map(isCounted) ?? false }
     }
   }
 }

@@ -13,6 +13,10 @@ enum KnownIndexers {
   ///
   /// - Parameter missing: the logs that would tell.
   case unknown(missing: [Fixed32])
+  /// The system core would tell, but its copy has a gap. No position may be called final either.
+  ///
+  /// - Parameter by: the logs that would tell if they were whole.
+  case hidden(by: [Fixed32])
 
   /// The indexers given with `--indexer`. Warns about keys that belong to none of the logs: their votes are missing,
   /// and a majority may need them.
@@ -50,17 +54,28 @@ enum KnownIndexers {
 
   var epochs: [IndexerEpoch] { if case .known(let epochs) = self { epochs } else { [IndexerEpoch(indexers: [])] } }
 
-  var isUnknown: Bool { if case .unknown = self { true } else { false } }
+  var isUnknown: Bool {
+    switch self {
+    case .unknown, .hidden: true
+    case .known, .nobody: false
+    }
+  }
 
   func warn(_ logs: OpenLogs) {
-    guard case .unknown(let missing) = self else { return }
-    Messages.warning(
-      "these logs do not name the indexers of their base: no place is shown as final, and its members may have another order"
-    )
-    if !missing.isEmpty {
+    func command(_ missing: [Fixed32]) -> String {
       let keys = missing.map { KeyIdentifier.encode($0) }.joined(separator: " ")
-      let command = logs.wholeCopyCommand ?? "`hc-log replicate \(keys) --connect KEY@ADDRESS`"
-      Messages.hint("the system core lists them, if it is among the logs: \(command)")
+      return logs.wholeCopyCommand ?? "`hc-log replicate \(keys) --connect KEY@ADDRESS`"
+    }
+    let consequence = "no place is shown as final, and its members may have another order"
+    switch self {
+    case .known, .nobody:
+      return
+    case .unknown(let missing):
+      Messages.warning("these logs do not name the indexers of their base: \(consequence)")
+      if !missing.isEmpty { Messages.hint("the system core lists them, if it is among the logs: \(command(missing))") }
+    case .hidden(let cores):
+      Messages.warning("the system core lacks blocks that name the indexers of this base: \(consequence)")
+      Messages.hint("a peer that has been there from the beginning has those blocks: \(command(cores))")
     }
     Messages.hint("name each with --indexer KEY; `ab-linearize status` lists them where the base is stored")
   }

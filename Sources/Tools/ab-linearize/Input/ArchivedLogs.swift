@@ -1,12 +1,17 @@
 import Autobase
 public import AutobaseClassic
 import ByteCoding
+import Hyperbee
 import Hypercore
 public import HypercoreArchive
 import StoreToolKit
 import ToolKit
 
 extension ArchivedLog: CausalLog {}
+
+extension ArchivedLog: GappedLog {
+  package func firstCandidate(in range: Range<UInt64>) -> UInt64? { firstStored(in: range) }
+}
 
 /// The logs of archives. That of a whole store also has drives, and the logs of its writers may lack their beginning.
 struct ArchivedLogs {
@@ -46,5 +51,15 @@ struct ArchivedLogs {
 }
 
 extension ArchivedLog {
+  /// The sections are in ascending order, so a binary search finds the first one that ends within or after the range.
+  fileprivate func firstStored(in range: Range<UInt64>) -> UInt64? {
+    var rest = stored[...]
+    while rest.count > 1 {
+      let middle = rest.startIndex + rest.count / 2
+      rest = rest[middle - 1].upperBound > range.lowerBound ? rest[..<middle] : rest[middle...]
+    }
+    return rest.first.flatMap { $0.overlaps(range) ? max($0.lowerBound, range.lowerBound) : nil }
+  }
+
   fileprivate var isView: Bool { head.manifest.map(ViewIdentity.isOfView) == true }
 }

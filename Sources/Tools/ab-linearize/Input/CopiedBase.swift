@@ -10,11 +10,15 @@ import ToolKit
 /// writers. Starting with the bootstrap writer, whose log has the key of the base, the search follows the references to
 /// other writers. The system core, if it was copied too, adds members to which nobody has referred yet.
 final class CopiedBase {
-  private let key: Fixed32
-  private var seen: [Fixed32: UInt64] = [:]
+  let key: Fixed32
+  private var cursors: [Fixed32: CopyCursor] = [:]
   private var found: [Fixed32]
   private var known: Set<Fixed32>
-  private var systemKeys = SystemKeys()
+  private(set) var systemKeys = SystemKeys()
+  /// The system core that each writer has named last, with the length of the writer's log there.
+  private(set) var lastWords: [Fixed32: Checkout] = [:]
+  /// Whether the log of a writer lacks a block.
+  private(set) var hasGaps = false
 
   init(_ key: Fixed32) {
     self.key = key
@@ -27,18 +31,22 @@ final class CopiedBase {
   /// - Parameters:
   ///   - open: returns the log of a writer; nil when it is not stored.
   ///   - members: returns the writers that a system core lists.
+  ///   - newestSystem: finds the present system core, if the log entry that names it may be missing.
   func writers(
-    _ open: (Fixed32) throws -> (any CausalLog)?, members: (Fixed32) throws -> [Fixed32]?
+    _ open: (Fixed32) throws -> (any CausalLog)?, members: (Fixed32) throws -> [Fixed32]?,
+    newestSystem: () throws -> Fixed32?
   ) throws -> [any CausalLog] {
     var logs: [any CausalLog] = []
     var index = 0
-    func addMembers() -> Bool {
+    hasGaps = false
+    func addMembers() throws -> Bool {
+      let unnamed = try hasGaps ? newestSystem().map { [$0] } ?? [] : []
       // The copy may lack blocks.
-      let listed = systemKeys.newest.sorted().flatMap { (try? members($0)) ?? [] }
+      let listed = (systemKeys.newest.sorted() + unnamed).flatMap { (try? members($0)) ?? [] }
       found += listed.filter { known.insert($0).inserted }
       return index < found.count
     }
-    while index < found.count || addMembers() {
+    while try index < found.count || addMembers() {
       let key = found[index]
       index += 1
       guard let log = try open(key) else {
@@ -58,7 +66,11 @@ final class CopiedBase {
   }
 
   private func follow(_ log: any CausalLog) throws {
-    for seq in min(seen[log.key] ?? 0, log.length)..<log.length {
+    guard let stored = log.stored as? Hypercore else { preconditionFailure("a copied base is in a store") }
+    if stored.contiguousLength < stored.length { hasGaps = true }
+    var cursor = cursors[log.key] ?? CopyCursor()
+    defer { cursors[log.key] = cursor }
+    try cursor.advance(in: stored) { seq in
       let message: OplogMessage
       do {
         message = try OplogMessage(decoding: log.block(at: seq))
@@ -67,13 +79,16 @@ final class CopiedBase {
           log: KeyIdentifier.encode(log.key), seq: seq, error, isDecrypted: log is DecryptedOplog)
       } catch is DecodingError {
         // The command reports this when it orders the log.
-        break
+        return false
       } catch LogError.blockNotAvailable {
-        break
+        return false
       }
-      seen[log.key] = seq + 1
       systemKeys.note(message, of: log.key)
+      if let system = message.digest?.key, seq >= lastWords[log.key]?.length ?? 0 {
+        lastWords[log.key] = Checkout(key: system, length: seq + 1)
+      }
       for head in message.heads where known.insert(head.key).inserted { found.append(head.key) }
+      return true
     }
   }
 }

@@ -1,12 +1,13 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
 import ToolKit
 
 /// The log of a writer of an encrypted base; blocks are decrypted when they are read.
-final class DecryptedOplog: ObservableLog {
+final class DecryptedOplog: ObservableLog, GappedLog {
   fileprivate let storedLog: any CausalLog
   private let log: DecryptedLog
 
@@ -20,6 +21,7 @@ final class DecryptedOplog: ObservableLog {
   var fork: UInt64 { storedLog.fork }
   var epoch: UInt64 { storedLog.epoch }
   func block(at index: UInt64) throws -> [UInt8] { try log.block(at: index) }
+  func firstCandidate(in range: Range<UInt64>) throws -> UInt64? { try storedLog.skippingGap(in: range) }
   func snapshot() throws -> any ReadableLog { try log.snapshot() }
   func reading<R>(_ body: () throws -> R) throws -> R { try log.reading(body) }
 

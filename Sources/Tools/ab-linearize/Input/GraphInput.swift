@@ -54,11 +54,22 @@ struct GraphInput: ParsableArguments {
     }
     let logs = try OpenLogs(sources, in: opened?.store, findsBase: !causal)
     return try logs.naming {
+      let mayBeginLater = !causal && indexer.isEmpty
+      if mayBeginLater, logs.copiedBase?.hasGaps == true,
+        let late = try lateHistory(logs, described, keptBytes, warnsOfStart: warnsOfStart)
+      {
+        return late
+      }
       let hasClassic = try logs.read { try logs.start == nil && logs.inputs.contains(where: isClassic) }
       guard causal || hasClassic && indexer.isEmpty else {
         try refuseCausalOptions()
         let (order, indexers) = try logs.read {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
+        }
+        if mayBeginLater, case .hidden = indexers,
+          let late = try lateHistory(logs, described, keptBytes, warnsOfStart: warnsOfStart)
+        {
+          return late
         }
         indexers.warn(logs)
         if warnsOfStart { warnOfLateStart(at: order.systemLength) }
@@ -71,6 +82,21 @@ struct GraphInput: ParsableArguments {
     }
   }
 
+  /// The order of a copy with gaps; nil if the copy has no state from which an order can begin.
+  private func lateHistory(
+    _ logs: OpenLogs, _ described: DescribedValues?, _ keptBytes: Int, warnsOfStart: Bool
+  ) throws -> DrawnOrder? {
+    try logs.read {
+      guard var late = try LateCopy(logs) else { return nil }
+      try refuseCausalOptions()
+      try late.findState()
+      let order = try late.explaining { try late.order.history(keptBytes: keptBytes) }
+      if warnsOfStart { late.warnOfStart() }
+      try late.warnOfDoubts()
+      return .history(order, isKnown: true, labels: EntryLabels(logs, described, place: order.position))
+    }
+  }
+
   private func refuseCausalOptions() throws {
     guard clock != nil || !inputs.freeze.isEmpty else { return }
     throw ToolError(.usage, "--clock and --freeze need the causal order", hint: "add --causal")
@@ -78,8 +104,12 @@ struct GraphInput: ParsableArguments {
 
   private func isClassic(_ log: any CausalLog) throws -> Bool {
     guard log.length > 0 else { return false }
-    let format = NodeFormat.detect(firstBlock: try log.block(at: 0))?.format
-    return format == .alpha8 || format == .alpha9
+    do {
+      let format = NodeFormat.detect(firstBlock: try log.block(at: 0))?.format
+      return format == .alpha8 || format == .alpha9
+    } catch LogError.blockNotAvailable(let seq, let length) {
+      throw ClassicError.unavailable(key: log.key, seq: seq, length: length)
+    }
   }
 
   private func baseHistory(_ store: Corestore, _ described: DescribedValues?, _ keptBytes: Int) throws -> DrawnOrder {

@@ -21,9 +21,12 @@ final class OpenLogs {
   private var storedNodeNames: [Fixed32: String]?
   /// The encryption of the writers' logs; nil when they are not encrypted.
   private(set) var encryption: OplogEncryption?
-  private var copiedBase: CopiedBase?
+  /// Nil unless the inputs are the writers of a base of which a store has only copies.
+  private(set) var copiedBase: CopiedBase?
   private let origin: Origin
   private var storedStart: SignedStart?
+  /// Whether the order begins after a state whose records are not here, so that no log entry can be applied.
+  var lacksState = false
   private var evidence = DatabaseEvidence()
 
   private enum Origin {
@@ -37,15 +40,16 @@ final class OpenLogs {
   ///   - isLive: whether ``wait(timeoutMilliseconds:)`` will be called. If not, a pipe is read to its end first.
   ///   - findsBase: whether to take only the writers of a base from an archive, from where it has them.
   ///   - received: the logs of the pipe and the archives, if they were already read.
+  ///   - views: with `received`, the archived views that have gaps. Only their first blocks are among the received ones.
   init(
     _ sources: LogSources, _ more: [LogReference] = [], in open: Corestore? = nil, isLive: Bool = false,
-    findsBase: Bool = false, received: PipedLogs? = nil
+    findsBase: Bool = false, received: PipedLogs? = nil, views: [ArchivedLog] = []
   ) throws {
     self.sources = sources
     named = sources.input + more
     encryption = try OplogEncryption(sources.base)
     if let received {
-      origin = .given([], received)
+      origin = .given(views, received)
     } else if sources.isPiped {
       let piped = try PipedLogs(readsPipe: sources.stdin)
       if !isLive { while try piped.takeRecord() {} }
@@ -90,6 +94,9 @@ final class OpenLogs {
 
   /// The state after which the logs go on, if they lack their beginning.
   var start: SignedStart? { piped?.start ?? storedStart }
+
+  /// Sets the ``start`` of a ``LateCopy``.
+  func begin(after start: SignedStart) { storedStart = start }
 
   /// Finds a new ``start`` if the logs of a base in the store need one.
   ///
@@ -226,7 +233,11 @@ final class OpenLogs {
           OplogEncryption(BaseEncryption(encryptionKey: $0, baseKey: key))
         }
       }
-      return try store.read { try copied.writers(log) { try system($0, of: key)?.members() } }
+      return try store.read {
+        try copied.writers(
+          log, members: { try system($0, of: key)?.members() },
+          newestSystem: { try LateCopy.newestSystem(of: copied, self)?.key })
+      }
     }
     let base: Autobase
     do {

@@ -122,6 +122,12 @@ final class LiveOrder {
   }
 }
 
+extension CausalLog {
+  fileprivate var lacksFirstBlock: Bool {
+    (stored as? Hypercore).map { $0.length > 0 && $0.contiguousLength == 0 } == true
+  }
+}
+
 extension LiveOrder {
   /// After so long without input, people are told what the order waits for.
   private static let patienceMilliseconds: Int32 = 2_000
@@ -155,6 +161,9 @@ extension LiveOrder {
     if awaitsStart { return ToolError.startIsMissing.message }
     if !hasBegun, let node = logs.piped?.awaited {
       return "log entry \(node.length) of \(logs.text(node.key)) has not arrived"
+    }
+    if members == nil, let log = logs.inputs.first(where: \.lacksFirstBlock) {
+      return "block 0 of \(logs.text(log.key)) is not stored here; without --live, the order can begin at a later state"
     }
     if members == nil, !logs.inputs.isEmpty {
       return "exactly one log must begin a base, with a log entry that refers to no other"

@@ -62,8 +62,11 @@ struct OrderCommand: ParsableCommand {
       try write(stored, after: stored.start, stored.logs, stored.operations, described)
       return try LeftOver.report(stored.gaps)
     }
-    let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
+    let copy = try opened.map { try OpenLogs(sources, in: $0.store) }
+    if let copy, copy.copiedBase?.hasGaps == true, try writeFromLaterState(copy, described) { return }
+    let (input, logs) = try OrderInput.read(sources, log, open: copy)
     let indexers = try input.indexers(logs, named: indexer.isEmpty ? nil : KnownIndexers.named(indexer, among: logs))
+    if case .hidden = indexers, let copy, try writeFromLaterState(copy, described) { return }
     let epochs = indexers.epochs
     let order =
       try epochs.count == 1 && logs.start == nil
@@ -74,6 +77,14 @@ struct OrderCommand: ParsableCommand {
       CollectedOrder(order: order, input: input), after: logs.start, logs, OperationNames(), described,
       isUnknown: indexers.isUnknown)
     try LeftOver.report(order.gaps, unfinished: input.unfinished, fetchedBy: logs.wholeCopyCommand)
+  }
+
+  /// Writes the order of a copy with gaps. Returns false if the copy has no state from which an order can begin.
+  private func writeFromLaterState(_ logs: OpenLogs, _ described: DescribedValues?) throws -> Bool {
+    guard let stored = try logs.read({ try StoredOrder(copy: logs, withState: !text) }) else { return false }
+    try write(stored, after: stored.start, logs, stored.operations, described)
+    try LeftOver.report(stored.gaps, fetchedBy: logs.wholeCopyCommand)
+    return true
   }
 
   /// - Parameter isUnknown: whether the indexers are unknown, so that no position may be called final.

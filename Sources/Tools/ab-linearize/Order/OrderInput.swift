@@ -1,7 +1,6 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
-import Corestore
 import Hypercore
 import HypercoreArchive
 import HypercoreCrypto
@@ -35,6 +34,8 @@ struct OrderInput {
   private var entries: [Log] = []
   /// The blocks of the same logs as they arrived: a view is not encrypted like the log of a writer.
   private let received: PipedLogs
+  /// The archived views that lack blocks. A system core among them can still tell the indexers.
+  private var gappedViews: [ArchivedLog] = []
   /// The logs to order, as indexes of `entries`.
   private var writers: [Int] = []
   /// Whether blocks arrive decrypted, as those of a store do.
@@ -54,18 +55,17 @@ struct OrderInput {
   ///
   /// - Parameters:
   ///   - more: logs to read in addition to those of `--input`.
-  ///   - open: the store, if it is already open.
-  static func read(_ sources: LogSources, _ more: [LogReference], in open: Corestore?) throws -> (OrderInput, OpenLogs)
-  {
+  ///   - open: the logs of the store, if they are already open.
+  static func read(_ sources: LogSources, _ more: [LogReference], open: OpenLogs?) throws -> (OrderInput, OpenLogs) {
     var input = try OrderInput(isPicking: !(sources.input + more).isEmpty)
     let logs: OpenLogs
     if sources.isPiped {
       input.encryption = try OplogEncryption(sources.base)
       try input.readArchives(sources)
       if sources.stdin { try input.readRecords() }
-      logs = try OpenLogs(sources, more, received: input.received)
+      logs = try OpenLogs(sources, more, received: input.received, views: input.gappedViews)
     } else {
-      logs = try OpenLogs(sources, more, in: open)
+      logs = try open ?? OpenLogs(sources, more)
       input.isDecrypted = logs.encryption != nil
       try logs.forEachBlock(open: { try input.open($0) }, { try input.add($0) })
     }
@@ -101,6 +101,7 @@ struct OrderInput {
       try open(core)
       for seq in min(archived.start?.length(of: log.key) ?? 0, log.length)..<log.length {
         guard log.has(seq) else {
+          if isView(log.key) { gappedViews.append(log) }
           if archived.mayLack(seq, of: log.key) { break }
           try refuse(log.key, ClassicError.unavailable(key: log.key, seq: seq, length: log.length))
           break

@@ -140,7 +140,7 @@ struct OrderOutput {
     try self.values?.renew()
     let values = try self.values ?? ValueDecoder(logs, described)
     self.values = values
-    if stored == nil, replayed == nil, described == nil {
+    if stored?.isCopy != false, replayed == nil, described == nil {
       (replayed, operations) = (try ReplayedEffects(logs, isKnown: !isUnknown), OperationNames(after: logs.start?.view))
     }
     let effects: (any OrderEffects)? = stored?.effects ?? replayed

@@ -26,6 +26,8 @@ struct StoredOrder: OrderedRecords {
   let operations: OperationNames
   let effects: RecordedEffects?
   let start: SignedStart?
+  /// Whether the store has only copies of the logs, and so no record of what each log entry has done.
+  private(set) var isCopy = false
   private let outline: OrderOutline
   private let sources: [Fixed32: Source]
   let passed: [StreamRecord]
@@ -52,15 +54,42 @@ struct StoredOrder: OrderedRecords {
         outline = try base.orderOutline(of: base.writers(), after: length)
       }
       warnOfLateStart(at: outline.systemLength)
-      let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
-      var sources: [Fixed32: Source] = [:]
-      for key in outline.writers {
-        guard let log = try inputs[key] ?? logs.log(key) else { continue }
-        sources[key] = Source(log: log, fork: log.fork)
-      }
-      let cores = logs.inputs.map { StreamRecord.core(logs.record($0.key, length: $0.length, fork: $0.fork)) }
-      return (start, outline, sources, cores, OperationNames(base), RecordedEffects(base, from: outline.systemLength))
+      let effects = RecordedEffects(base, from: outline.systemLength)
+      return (start, outline, try Self.sources(outline, logs), Self.cores(logs), OperationNames(base), effects)
     }
+  }
+
+  /// The order of a copy with gaps; nil if the copy has no state from which an order can begin. Call it while reading.
+  ///
+  /// - Parameter withState: as above.
+  init?(copy logs: OpenLogs, withState: Bool) throws {
+    guard var late = try LateCopy(logs) else { return nil }
+    try late.findState()
+    let outline = try late.explaining(late.order.outline)
+    late.warnOfStart()
+    try late.warnOfDoubts()
+    self.logs = logs
+    self.outline = outline
+    operations = OperationNames(after: logs.start?.view)
+    effects = nil
+    start = withState ? logs.start : nil
+    sources = try Self.sources(outline, logs)
+    passed = Self.cores(logs)
+    isCopy = true
+  }
+
+  private static func sources(_ outline: OrderOutline, _ logs: OpenLogs) throws -> [Fixed32: Source] {
+    let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
+    var sources: [Fixed32: Source] = [:]
+    for key in outline.writers {
+      guard let log = try inputs[key] ?? logs.log(key) else { continue }
+      sources[key] = Source(log: log, fork: log.fork)
+    }
+    return sources
+  }
+
+  private static func cores(_ logs: OpenLogs) -> [StreamRecord] {
+    logs.inputs.map { .core(logs.record($0.key, length: $0.length, fork: $0.fork)) }
   }
 
   func forEach(_ body: (OrderPlace) throws -> Void) throws {

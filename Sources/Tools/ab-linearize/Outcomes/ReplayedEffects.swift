@@ -15,6 +15,7 @@ final class ReplayedEffects: OrderEffects {
   private let host: MembershipHost
   /// For the log entries that the view has from the start.
   private let early: (state: SignedStart.State, effects: RecordedEffects)?
+  private let lacksState: Bool
   private var doubt: String?
   /// The states before the batches whose places can change.
   private var marks: [(place: UInt64, length: UInt64, members: AppliedMembers, doubt: String?)] = []
@@ -26,6 +27,7 @@ final class ReplayedEffects: OrderEffects {
     rule = DatabaseRule(programs: (try? logs.sources.location.resolve()).map { StorePrograms(ofStore: $0.path) })
     host = MembershipHost(logs.start.map { AppliedMembers($0.applied) } ?? AppliedMembers())
     early = logs.start.map { [view] in ($0.applied, RecordedEffects($0, view: view)) }
+    lacksState = logs.lacksState
     doubt = isKnown ? nil : "these logs do not name the indexers, so the nodes may have another order"
   }
 
@@ -43,6 +45,7 @@ final class ReplayedEffects: OrderEffects {
   }
 
   func next(_ batch: [OrderPlace]) -> BatchEffect {
+    if lacksState { return .unknown(because: "the copy lacks the state of the database from which its logs go on") }
     if let early, early.state.includes(batch[0].node) { return early.effects.next(batch) }
     let (start, isFounding) = (log.length, host.membership.known.isEmpty)
     if !batch[0].isIndexed { marks.append((batch[0].index, start, host.membership, doubt)) }

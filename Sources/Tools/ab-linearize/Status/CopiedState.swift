@@ -1,6 +1,7 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Hyperbee
 import Hypercore
 
 /// What the indexers of a base have signed, by copies of its system core and views. That needs no knowledge of its program.
@@ -9,26 +10,25 @@ struct CopiedState {
   private let info: SystemInfo
   private let members: [Fixed32: Member]
 
-  /// Nil unless the logs have that system core.
+  /// The signed state of a system core; nil if the logs do not include that core.
   init?(_ logs: OpenLogs, system key: Fixed32, of base: Fixed32) {
-    guard let length = try? logs.storedLog(key)?.length, let state = try? logs.system(key, of: base)?.state() else {
+    // A copy that cannot be read tells nothing, and the status then says that the views are unknown.
+    guard let copy = try? logs.system(key, of: base), let state = try? copy.state(knowing: logs.inputs.map(\.key))
+    else {
       return nil
     }
-    (system, info, members) = (Checkout(key: key, length: length), state.info, state.members)
+    system = Checkout(key: key, length: copy.length)
+    info = state.info
+    members = state.members
   }
 
   /// Whether members have written or seen values that are not final. Nobody waits for those of other writers.
-  func hasOpenValues(in order: OrderHistory, _ logs: [WriterMessages]) -> Bool {
-    var lengths = members.mapValues(\.length)
-    for log in logs where members[log.key]?.isRemoved == false { lengths[log.key] = UInt64(log.messages.count) }
-    var before: [Fixed32: UInt64] = [:]
-    while exchange(&before, with: lengths) != lengths {
-      for log in logs {
-        let read = Int(clamping: before[log.key] ?? 0)
-        for head in log.messages.prefix(read).flatMap(\.heads) {
-          lengths[head.key] = max(lengths[head.key] ?? 0, head.length)
-        }
-      }
+  func hasOpenValues(in order: OrderHistory) -> Bool {
+    var lengths = members.mapValues { $0.isRemoved ? $0.length : .max }
+    // A log entry comes after all that it has seen, so one pass from the end finds everything that members have seen.
+    for entry in order.entries[order.indexedCount...].reversed() where entry.node.length <= lengths[entry.node.key] ?? 0
+    {
+      for head in entry.heads { lengths[head.key] = max(lengths[head.key] ?? 0, head.length) }
     }
     return order.entries[order.indexedCount...].contains {
       $0.valueLength != nil && $0.node.length <= lengths[$0.node.key] ?? 0
@@ -36,17 +36,17 @@ struct CopiedState {
   }
 
   /// Adds the members and views to the status of an order, and returns what the copies lack.
-  func complete(_ status: inout AutobaseStatus, _ messages: [WriterMessages], _ logs: OpenLogs) throws -> [MoreWait] {
+  func complete(_ status: inout AutobaseStatus, _ order: OrderHistory, _ logs: OpenLogs) throws -> [MoreWait] {
     status.info = info
     var waits: [MoreWait] = []
-    var isSigned = true
     for (index, writer) in status.writers.enumerated() {
       status.writers[index].member = members[writer.key]
       status.writers[index].isPendingIndexer = info.pendingIndexers.contains(writer.key)
-      let final = messages.first { $0.key == writer.key }?.messages.prefix(Int(clamping: writer.indexedLength)) ?? []
+    }
+    let isSigned = order.entries[..<order.indexedCount].allSatisfy { entry in
       // The entries of removed writers get a place, but no state counts them.
-      guard let member = members[writer.key], !member.isRemoved else { continue }
-      if final.dropFirst(Int(clamping: member.length)).contains(where: { $0.value != nil }) { isSigned = false }
+      guard entry.valueLength != nil, let member = members[entry.node.key], !member.isRemoved else { return true }
+      return entry.node.length <= member.length
     }
     for (key, member) in members.sorted(by: { $0.key < $1.key }) {
       guard member.length > status.writers.first(where: { $0.key == key })?.length ?? 0 else { continue }
@@ -56,11 +56,18 @@ struct CopiedState {
     // The system core lists the views by their place, without names.
     for (name, view) in info.views.enumerated().map({ ("#\($0)", $1) }) + [("_system", system)] {
       let log = try logs.storedLog(view.key)
-      let stored =
-        (log as? Hypercore).map { min($0.contiguousLength, view.length) } ?? min(log?.length ?? 0, view.length)
+      let whole = try (log as? Hypercore).map { try wholeLength(of: $0) } ?? log?.length ?? 0
+      let stored = min(whole, view.length)
       status.views.append(AutobaseStatus.View(name: name, signed: view, storedLength: stored))
       if stored < view.length { waits.append(.copy(of: view.key, upTo: view.length, base: status.key)) }
     }
     return waits
+  }
+
+  /// The length up to which a view has no gap. The header of a B-tree holds no data, and may be missing.
+  private func wholeLength(of view: Hypercore) throws -> UInt64 {
+    let lacksOnlyHeader = try view.contiguousLength == 0 && view.length > 1 && view.has(1..<view.length)
+    return try lacksOnlyHeader && (view.key == system.key || Hyperbee.holdsTree(view))
+      ? view.length : view.contiguousLength
   }
 }

@@ -32,6 +32,14 @@ struct MoreWait {
     MoreWait(name: "copy", text: "block \(block) of \(log); this is the state before it, which may be long past")
   }
 
+  /// A copy lacks old blocks, so its order begins at a later state.
+  static func beginning(before systemLength: UInt64, base: Fixed32) -> MoreWait {
+    MoreWait(
+      name: "copy",
+      text: "the history before system length \(systemLength), which \(wholeCopy(base)) fetches from a peer that has it"
+    )
+  }
+
   /// Log entries are final, but the copy of the system core does not have them.
   static func signedState(base: Fixed32) -> MoreWait {
     MoreWait(

@@ -23,6 +23,10 @@ struct ToldStatus {
       throw ToolError(
         .negative, "these logs lack their beginning", hint: "`ab-linearize status --store DIR` asks their store")
     }
+    if logs.copiedBase?.hasGaps == true, let late = try Self.fromLaterState(logs) {
+      (status, unknown) = late
+      return
+    }
     var keys = SystemKeys()
     var messages: [WriterMessages] = []
     var holes: [MoreWait] = []
@@ -61,6 +65,10 @@ struct ToldStatus {
       return
     }
     let indexers = try search.find()
+    if case .hidden = indexers, let late = try Self.fromLaterState(logs) {
+      (status, unknown) = late
+      return
+    }
     let state =
       indexers.isUnknown || !holes.isEmpty
       ? nil : search.newestCopy(of: bootstrap).flatMap { CopiedState(logs, system: $0, of: bootstrap) }
@@ -71,12 +79,29 @@ struct ToldStatus {
     }
     status.isEncrypted = logs.encryption != nil
     // While the indexers are unknown, so is which of them must write.
-    if indexers.isUnknown || state?.hasOpenValues(in: order, messages) == false { status.wait = .nothing }
-    let lacking = try state?.complete(&status, messages, logs)
+    if indexers.isUnknown || state?.hasOpenValues(in: order) == false { status.wait = .nothing }
+    let lacking = try state?.complete(&status, order, logs)
     self.status = status
     // Without values, all views are empty.
     let hasValues = messages.contains { $0.messages.contains { $0.value != nil } }
     unknown = lacking ?? holes + (indexers.isUnknown ? [.indexers] : hasValues ? [.views] : [])
+  }
+
+  /// The status of a copy with gaps; nil unless its order can begin after them.
+  private static func fromLaterState(_ logs: OpenLogs) throws -> (AutobaseStatus, [MoreWait])? {
+    guard let late = try LateCopy(logs), late.order.systemLength > 0,
+      let state = CopiedState(logs, system: late.systemKey, of: late.base)
+    else { return nil }
+    let order = try late.explaining { try late.order.history(keptBytes: 0) }
+    try late.warnOfDoubts()
+    var status = order.status(of: late.base, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
+    status.isEncrypted = logs.encryption != nil
+    if !state.hasOpenValues(in: order) { status.wait = .nothing }
+    let holes = order.gaps.compactMap { gap in
+      gap.unstored.map { MoreWait.hole(at: $0 - 1, in: logs.text(gap.node.key)) }
+    }
+    let lacking = try state.complete(&status, order, logs)
+    return (status, [.beginning(before: late.order.systemLength, base: late.base)] + holes + lacking)
   }
 
   private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Set<Fixed32>) -> AutobaseStatus? {

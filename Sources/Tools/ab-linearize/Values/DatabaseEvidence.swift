@@ -53,9 +53,12 @@ struct DatabaseEvidence {
 
   private mutating func sample(_ log: any CausalLog, from start: UInt64) {
     var (length, values) = read[log.key] ?? (start, 0)
+    var messages = log.storedMessages(after: length).makeIterator()
     while length < log.length, values < Self.sampleCount {
-      length += 1
-      guard let message = log.message(length) else { continue }
+      let end = log.length
+      let next = messages.next()
+      length = next?.length ?? end
+      guard let message = next?.message else { break }
       systemKeys.note(message, of: log.key)
       if let value = message.value {
         values += 1

@@ -81,8 +81,9 @@ struct DescribedValues {
     var values: [[UInt8]] = []
     for log in logs.inputs {
       let end = values.count + DatabaseEvidence.sampleCount
-      for length in 1..<log.length + 1 where values.count < end {
-        if let value = log.message(length)?.value { values.append(value) }
+      for (_, message) in log.storedMessages() {
+        if let value = message.value { values.append(value) }
+        if values.count == end { break }
       }
     }
     return values.isEmpty ? nil : values

@@ -1,6 +1,7 @@
 import Autobase
 import AutobaseClassic
 import ByteCoding
+import Hyperbee
 import Hypercore
 import JSON
 import Registry
@@ -62,9 +63,8 @@ struct OperationNames {
     let isRegistry = initial?.isRegistry == true && !Self.beginsWithSchema(logs)
     var found: [(place: Int, value: [UInt8])] = []
     for log in logs {
-      for length in 1..<log.length + 1 {
-        guard let message = log.message(length), let value = message.value,
-          let schema = Self.schema(in: value), schema.extends ?? isRegistry == isRegistry
+      for (length, message) in log.storedMessages() {
+        guard let value = message.value, let schema = Self.schema(in: value), schema.extends ?? isRegistry == isRegistry
         else {
           continue
         }
@@ -97,5 +97,18 @@ extension CausalLog {
   /// The log entry with this length; nil if it is not here, or not that of a writer.
   func message(_ length: UInt64) -> OplogMessage? {
     length > 0 && length <= self.length ? try? OplogMessage(decoding: block(at: length - 1)) : nil
+  }
+
+  /// The log entries after a length that are here, with their lengths. A gap takes one step, however long it is.
+  func storedMessages(after start: UInt64 = 0) -> UnfoldSequence<(length: UInt64, message: OplogMessage), UInt64> {
+    sequence(state: start) { [self] next -> (length: UInt64, message: OplogMessage)? in
+      while next < length {
+        next += 1
+        if let message = message(next) { return (next, message) }
+        // If the store fails, trying the next block does no harm. The command reports the failure when it orders the log.
+        next = (try? skippingGap(in: next..<max(next, length)) ?? length) ?? next
+      }
+      return nil
+    }
   }
 }

@@ -1,14 +1,19 @@
 import Autobase
 import ByteCoding
 import Corestore
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
 
 /// Finds the logs of a base's writers in a store, also as they arrive.
 ///
 /// A program that keeps the base marks them with its key. Plain copies have no mark, but the first log entry of each
-/// writer refers to an earlier one.
+/// writer refers to an earlier one. If a copy lacks that entry, the later entries tell: they refer to other writers, or
+/// entries of other writers refer to them.
 struct BaseWriters {
+  /// How many entries of a log are read for that.
+  private static let sampleCount = 1_000
+
   private let store: Corestore
   private let base: Fixed32
   private var writers: Set<Fixed32> = []
@@ -39,7 +44,7 @@ struct BaseWriters {
       if let mark = try log.baseKey() {
         if mark == base { return true }
       } else {
-        guard let first = try log.get(0) else { return false }
+        guard let first = try log.get(0) else { return try isLinkedToWriters(log) }
         if let message = try? OplogMessage(decoding: first) {
           return message.heads.contains { writers.contains($0.key) }
         }
@@ -47,6 +52,30 @@ struct BaseWriters {
     }
     others.insert(log.key)
     return false
+  }
+
+  private func isLinkedToWriters(_ log: Hypercore) throws -> Bool {
+    guard case let named = try Self.namedLogs(in: log, from: 0), !named.isEmpty else { return false }
+    guard named.isDisjoint(with: writers) else { return true }
+    return try writers.contains { key in
+      let writer = try store.get(key: key, isReadOnly: true)
+      let start = writer.length - min(writer.length, UInt64(Self.sampleCount))
+      return try Self.namedLogs(in: writer, from: start).contains(log.key)
+    }
+  }
+
+  /// The logs to which the first stored entries from an index on refer.
+  private static func namedLogs(in log: Hypercore, from start: UInt64) throws -> Set<Fixed32> {
+    var keys: Set<Fixed32> = []
+    var next = start
+    for _ in 0..<sampleCount {
+      guard let (index, block) = try log.nextBlock(in: next..<log.length) else { break }
+      // A log with other blocks is not that of a writer.
+      guard let message = try? OplogMessage(decoding: block) else { break }
+      keys.formUnion(message.heads.map(\.key))
+      next = index + 1
+    }
+    return keys
   }
 }
 

@@ -24,9 +24,13 @@ struct ViewState {
   private let counted: (String) throws -> EntryCount?
 
   /// A state that does not come from the store.
-  init(_ key: Fixed32, signed log: any ReadableLog, hash: @escaping (UInt64) throws -> Fixed32) throws {
+  ///
+  /// - Parameter avoidsHeader: whether the log comes from a peer that may never send block 0.
+  init(
+    _ key: Fixed32, signed log: any ReadableLog, avoidsHeader: Bool = false, hash: @escaping (UInt64) throws -> Fixed32
+  ) throws {
     (name, self.key, self.log, signedLength, self.hash, counted) = (nil, key, log, log.length, hash, { _ in nil })
-    try checkFormat()
+    try checkFormat(avoidsHeader: avoidsHeader)
   }
 
   /// - Parameters:
@@ -41,15 +45,16 @@ struct ViewState {
     hash = { try tip.treeHash(at: $0) }
     counted = { try EntryCount(of: $0, storedWith: core) }
     core.checkReads()
-    let past = HistoryIterator.Past(try core.cut(), has: core.keptBlocks())
+    let past = HistoryIterator.Past(of: core, cut: try core.cut())
     findPast = { past }
     try checkFormat()
   }
 
-  private func checkFormat() throws {
-    guard log.length > 0, try !Hyperbee.isHyperbee(log) else { return }
-    if Hyperbee2.wrote(try log.block(at: 0), at: 0) {
-      throw BeeError.invalidBlock(sequence: 0, reason: Hyperbee2.reason).toolError
+  private func checkFormat(avoidsHeader: Bool = false) throws {
+    guard log.length > 0, try !Hyperbee.holdsTree(log, avoidsHeader: avoidsHeader) else { return }
+    let candidates = (avoidsHeader ? log.length - 1 : 0)..<log.length
+    if let (index, block) = try log.nextBlock(in: candidates), Hyperbee2.wrote(block, at: index) {
+      throw BeeError.invalidBlock(sequence: index, reason: Hyperbee2.reason).toolError
     }
     throw ToolError(
       .incompatible, "the log holds no database",

@@ -158,7 +158,8 @@ final class RemoteView {
     let view = view
     cipher = try cipher ?? view.flatMap { try encryption.cipher($0.manifest()) }
     let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
-    var state = try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
+    let plain = cipher == nil ? log : DecryptedLog(log, cipher)
+    var state = try ViewState(key, signed: plain, avoidsHeader: view?.isOfNode != true) {
       try view?.treeHash(at: $0) ?? MerkleTree().hash
     }
     state.findPast = { [self, log = state.log] in past(of: log) }

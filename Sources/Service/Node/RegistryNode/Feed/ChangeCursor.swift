@@ -125,6 +125,7 @@ package struct ChangeCursor {
     changes.extras = .init(past: .init(unseen) { _ in true })
     if filter.withVersions { changes.extras.addVersions(in: database.bee) }
     changes.extras.past = .init(snapshot) { try $0 >= source.cut.start || source.past?.has($0) == true }
+    if let past = source.past { changes.extras.past?.withoutGap = past.withoutGap }
     var (end, count, size) = (blocks.lowerBound, 0, 0)
     do {
       while count < limit, size < Self.byteCount {
