@@ -43,7 +43,10 @@ struct StatusCommand: ParsableCommand {
         let node = try RegistryNode(store)
         var report = try NodeReport(node, directory: directory, live: live, options)
         let isAwaited = waitSynced && !report.hasAllOfPeers || waitIndexed && !report.status.isIndexed
-        if !isAwaited { try report.countEntries(node) }
+        if !isAwaited {
+          try report.countEntries(node)
+          report.measureHistory(node)
+        }
         return (report, isAwaited)
       }
       if isAwaited, patience.wait() {

@@ -45,6 +45,7 @@ public final class RegistryNode {
   package var hasWaitedForPeers = true
   /// What ``isInNewPlace`` and ``isUnconfirmed`` have read in the store. Neither fact is ever undone.
   var (isPlaceRecorded, hasMetPeer) = (false, false)
+  let historyGauge = HistoryGauge()
 
   /// Opens the node of a store. Creates a new registry when the store holds none.
   ///

@@ -102,6 +102,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
       space = (value, time < 10 ? 0 : start + 200 * time)
     }
     figures.space = space.value
+    figures.space?.history = host.node.historySize()
     figures.signing = host.driver.signing
     figures.software = Version.current
     return figures

@@ -43,6 +43,11 @@ enum Metrics {
       metrics.add("store_files_bytes", "Size of the store's large files on disk.", space.files)
       metrics.add("store_uploads_bytes", "Size of unfinished uploads on disk.", space.uploads)
     }
+    if let history = figures.space?.history {
+      metrics.add(
+        "store_history_bytes", "Estimate of what `registry-admin compact --keep-changes 0` frees.", history.blocks)
+      metrics.add("store_history_hashes_bytes", "Estimate of what --drop-hashes frees besides.", history.hashes)
+    }
     metrics.add("trash_bytes", "The most that emptying the trash frees here.", status.live?.copies?.trashByteCount ?? 0)
     if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
     if let mirrors {

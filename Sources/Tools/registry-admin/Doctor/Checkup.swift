@@ -83,7 +83,9 @@ struct Checkup {
           "wal", "the write-ahead log has \(sizeText(log))",
           hint: "look for a process that has been reading for very long: it keeps SQLite from emptying this log")
         : .ok("wal", "the write-ahead log has \(sizeText(log))"))
-    try report(space(UInt64(clamping: health.freeDiskSpace), store: size))
+    let disk = space(UInt64(clamping: health.freeDiskSpace), store: size)
+    try report(disk)
+    if health.problems.isEmpty, let finding = history(store, isShort: disk.result != .ok) { try report(finding) }
     try report(.ok("drafts", "\(health.draftCount) drafts: ends of views that are not signed yet"))
     try report(
       health.hasPrimaryKey
@@ -103,6 +105,16 @@ struct Checkup {
       return .warn("disk", text, hint: "free at least as much space as the store takes")
     }
     return .ok("disk", text)
+  }
+
+  /// How much of the store a compaction would free; nil if that is too little to mention.
+  ///
+  /// - Parameter isShort: whether the disk has little room left.
+  private func history(_ store: Corestore, isShort: Bool) -> Finding? {
+    // The check of the registry reports a store that has none, or whose registry cannot be opened.
+    guard let size = try? store.read({ try RegistryNode(store).historySize() }), size.isNotable else { return nil }
+    let text = QuotedCommands.own.completed(size.advice())
+    return isShort ? .warn("history", text) : .ok("history", text)
   }
 
   // MARK: Logs

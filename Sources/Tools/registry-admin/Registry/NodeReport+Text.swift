@@ -47,6 +47,7 @@ extension NodeReport {
     if let start = status.logs.first(where: { $0.key == view.key })?.historyStart, start > 0 {
       table.add("history", "from block \(start) of the view")
     }
+    if let history = space.history, history.isNotable { table.add("to free space", advise(history.advice())) }
     if let scrub = status.live?.scrub, scrub.time != nil || scrub.damageCount > 0 {
       let findings =
         scrub.damageCount == 0 ? "no damage" : "\(scrub.damageCount) damaged, \(scrub.lostCount) not mended yet"

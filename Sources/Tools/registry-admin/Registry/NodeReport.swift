@@ -22,6 +22,8 @@ struct NodeReport {
   let view: AutobaseStatus.View
   /// Nil while blocks of the view are missing, for example after a fast-forward, and until ``countEntries(_:)``.
   private(set) var entries: Int?
+  /// Nil while the node lacks blocks, and until ``measureHistory(_:)``.
+  private var history: HistorySize?
   let schema: KnownSchema
   let storeSize: UInt64
   let activity: WriterActivity
@@ -29,7 +31,12 @@ struct NodeReport {
   let nodes: KnownNodes
   let answer: LiveStatus.Answer
 
-  var space: StoreSpace { StoreSpace(of: storage, trash: status.live?.copies?.trashByteCount) }
+  var space: StoreSpace {
+    var space = StoreSpace(of: storage, trash: status.live?.copies?.trashByteCount)
+    space.history = history
+    return space
+  }
+
   var isStaged: Bool { stages.contains { $0.processID != nil } }
   var base: AutobaseStatus { status.base }
   var members: [(key: Fixed32, member: Member)] { status.members }
@@ -60,6 +67,9 @@ struct NodeReport {
     guard schema.hasEntries else { return }
     do { entries = try node.entryCount() } catch  where error is LogError || error is CannotApply { entries = nil }
   }
+
+  /// A step of its own, since a command that waits makes many reports, and shows only the last.
+  mutating func measureHistory(_ node: RegistryNode) { history = node.historySize() }
 
   private static func size(_ path: String) -> UInt64 {
     var info = stat()

@@ -52,6 +52,7 @@ public struct NodeStatus: Sendable {
     waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
     for index in waits.indices where [.diskLow, .diskFull].contains(waits[index].knownReason) {
       waits[index].text += StoreSpace.ending(trash: live?.copies?.trashByteCount)
+      if let history = node.historySize(), history.isNotable { waits[index].text += "; " + history.advice() }
     }
     let admission = try node.admission(name)
     waits += programWaits(node, name)

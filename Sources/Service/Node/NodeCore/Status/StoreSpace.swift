@@ -14,6 +14,8 @@ package struct StoreSpace: Sendable {
   package let uploads: UInt64
   /// The most that emptying the trash frees of the database and the files; nil unless a running node tells.
   package var trash: UInt64?
+  /// The part of the database that a compaction frees; nil unless it was measured.
+  package var history: HistorySize?
 
   /// Looks at each large file.
   package init(of directory: String, trash: UInt64? = nil) {
@@ -32,7 +34,10 @@ package struct StoreSpace: Sendable {
 
   package var json: JSON {
     func number(_ count: UInt64?) -> JSON { count.map { .integer(Int64(clamping: $0)) } ?? .null }
-    return ["database": number(database), "files": number(files), "uploads": number(uploads), "trash": number(trash)]
+    return [
+      "database": number(database), "files": number(files), "uploads": number(uploads), "trash": number(trash),
+      "history": number(history?.blocks), "historyHashes": number(history?.hashes),
+    ]
   }
 
   package var text: String {

@@ -203,6 +203,7 @@ package final class RequestScheduler {
 
   /// The answer that an outcome leads to; nil if the request was suspended or resubmitted.
   private func finalAnswer(_ request: @autoclosure () -> Request, _ outcome: Outcome) -> Answer? {
+    if case .failed(let failure) = outcome { return .failure(node.advising(failure)) }
     guard case .suspended(let wait) = outcome else { return outcome.result }
     let request = request()
     return waits.add(request, wait).flatMap { finalAnswer(request, after: $0) }

@@ -59,6 +59,7 @@ package struct WriteBatch {
   private var unread: [DatabaseOperation] = []
   private var targets: Set<[UInt8]> = []
   private lazy var isShortOfRoom = !node.store.isReadOnly && node.store.tendReserve()
+  private lazy var remedyForFullDisk = node.remedyForFullDisk()
   /// The size of the last operation, if further writes of its series may join it.
   private var joinedSize: Int?
   /// The state for a dry run; nil for a batch that really writes.
@@ -94,7 +95,7 @@ package struct WriteBatch {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
         "no space left for the store: the rest of its disk stays for deleting and voting",
-        remedy: "delete or prune models, or give the node more space", isDamaged: false)
+        remedy: remedyForFullDisk, isDamaged: false)
     }
     let operations = try asked.map { try asSeen($0) }
     let (admitted, followUps) = (
