@@ -24,8 +24,8 @@ extension Corestore {
     let rows = try Statement(
       "SELECT id, length(nodes), length(value) FROM blocks WHERE id >= ? AND id < ? ORDER BY id LIMIT ?", in: database)
     let range = range.clamped(to: 0..<BlockID.limit)
-    rows.bind(BlockID.make(log.area, 0) + range.lowerBound, at: 1)
-    rows.bind(BlockID.make(log.area, 0) + range.upperBound, at: 2)
+    rows.bind(BlockID.make(try log.area, 0) + range.lowerBound, at: 1)
+    rows.bind(BlockID.make(try log.area, 0) + range.upperBound, at: 2)
     rows.bind(Int64(limit), at: 3)
     var found: [RowSize] = []
     while try rows.step() {
