@@ -22,20 +22,20 @@ struct HistorySample {
 
   private static let windowCount: UInt64 = 48
   private static let windowRowCount = 64
+  private static let packingWindowCount = 6
   /// The most and the fewest blocks of a run that are looked up in the tree. Large blocks get fewer lookups.
   private static let lookupCounts: ClosedRange<UInt64> = 16...96
   /// The bytes of the blocks that are looked up. Each lookup reads about twenty further blocks.
   private static let lookupByteCount: UInt64 = 4 << 20
   /// What a row takes without its block: two tree nodes on average, and SQLite's own bytes.
   private static let bareRowByteCount = 96.0
-  /// The bytes of the file for each byte of small rows. SQLite leaves room in pages when several logs grow side by side.
-  private static let looseness = 1.1
 
   private let store: Corestore
   private let log: Hypercore
   private let role: Role
   private let bee: Hyperbee
   private var outdated: [UInt64: Bool] = [:]
+  private var packing = RowPacking()
   private var blockBytes = 0.0
   private var hashBytes = 0.0
 
@@ -52,6 +52,7 @@ struct HistorySample {
     // Every compaction keeps block 0 of a view, and of the founder's log.
     guard end > 1, try !store.ownRows(of: log, in: 1..<end, limit: 1).isEmpty else { return HistorySize() }
     var start = try startOfRun(endingAt: end)
+    try notePacking(of: start < end ? start..<end : 1..<end)
     do {
       try addRun(start..<end)
     } catch MerkleError.missingNode {
@@ -59,6 +60,12 @@ struct HistorySample {
     }
     try addWindows(1..<start)
     return HistorySize(blocks: UInt64(blockBytes), hashes: UInt64(hashBytes))
+  }
+
+  private mutating func notePacking(of range: Range<UInt64>) throws {
+    for start in stride(from: range.lowerBound, to: range.upperBound, by: range.count / Self.packingWindowCount + 1) {
+      packing.note(try store.ownRows(of: log, in: start..<range.upperBound, limit: Self.windowRowCount))
+    }
   }
 
   // MARK: The run
@@ -159,11 +166,7 @@ struct HistorySample {
 
   /// Counts blocks of one size as history.
   private mutating func add(_ count: Double, blocksOf size: UInt64) {
-    // SQLite puts most of a large row into pages of its own. The rest shares a page, whose end stays empty if the next row does not fit.
-    let pageSize = 4096.0
-    let row = Double(size) + Self.bareRowByteCount
-    let shared = row.truncatingRemainder(dividingBy: pageSize)
-    let taken = row + shared * (Self.looseness - 1) + shared * shared / (2 * pageSize)
+    let taken = packing.byteCount(ofRow: size + UInt64(Self.bareRowByteCount))
     blockBytes += count * (taken - Self.bareRowByteCount)
     hashBytes += count * Self.bareRowByteCount
   }
