@@ -11,6 +11,8 @@ final class Workspace {
   let tools: String
   /// The file of registry entries.
   let entries: String
+  /// The clusters that the rows `aged` share. Their nodes run until the workspace is removed.
+  var agedClusters: Result<AgedClusters, any Error>?
   private var count = 0
 
   init(in directory: String, budget: Double, tools: String, entries: String) throws {
@@ -32,7 +34,10 @@ final class Workspace {
   }
 
   /// Removes the scratch directory and all that is in it.
-  func remove() { Self.remove(path) }
+  func remove() {
+    agedClusters = nil
+    Self.remove(path)
+  }
 
   /// Removes a large file or folder before the end.
   func drop(_ path: String) { Self.remove(path) }

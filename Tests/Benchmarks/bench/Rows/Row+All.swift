@@ -4,5 +4,5 @@ extension Row {
     machine + logs + growth + proofs + bees + databases + bases + orders + graphs + causal + classicViews + streams
     + applyPrograms + archives
     + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + mirror + smallFiles
-    + nodes + queries + processes + backups
+    + nodes + queries + processes + backups + aged
 }
