@@ -67,8 +67,11 @@ struct BlockSet: Sendable {
     advance()
   }
 
-  /// Lowers the mark. The blocks between the new mark and the old one stay in the set only if they have bits.
-  mutating func lower(to length: UInt64) { contiguous = min(contiguous, length) }
+  /// Puts the mark at exactly this index. Blocks between a lower mark and the old one stay in the set only if they have bits.
+  mutating func setMark(_ mark: UInt64) {
+    if mark / Bitfield.pageSize > contiguous / Bitfield.pageSize { bits.removePages(below: mark) }
+    contiguous = mark
+  }
 
   mutating func removeAll() {
     contiguous = 0

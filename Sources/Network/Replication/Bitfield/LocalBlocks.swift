@@ -50,7 +50,8 @@ final class LocalBlocks {
     self.length = length
     if contiguous < known.contiguous { lowerMark(to: contiguous) }
     let before = known.contiguous / Bitfield.pageSize
-    known.raise(to: contiguous)
+    // The bits after the mark may be out of date, so they must not move it further.
+    known.setMark(contiguous)
     if known.contiguous / Bitfield.pageSize > before { forgetPagesBelowMark() }
   }
 
@@ -83,7 +84,7 @@ final class LocalBlocks {
     forgetPagesBelowMark()
     let page = known.contiguous / Bitfield.pageSize
     let words = loaded.contains(page) ? Bitfield.words(of: page).map(known.word) : nil
-    known.lower(to: mark)
+    known.setMark(mark)
     if let words { known.setPage(page, words) }
     run = 0..<0
   }
