@@ -74,9 +74,10 @@ final class HistoryFetch {
       let end = hasRoom ? try? step(gap.key, gap.blocks, at: now) : nil
       pass(to: end ?? gap.blocks.upperBound)
     }
-    // A peer that has not answered by now may take seconds, during which frequent looks would only wake the node.
-    if let source, !source.knowsHolders, now >= source.time + Self.pauseMilliseconds.busy {
-      nextDeadline = now + Self.pauseMilliseconds.busy
+    // A peer that is slow or cut off may not answer for many seconds, so the pauses grow with the wait.
+    if let source, isIdle, !source.knowsHolders || source.portion != nil {
+      let waited = now - min(now, source.time)
+      nextDeadline = now + min(max(Self.pauseMilliseconds.idle, waited / 8), Self.pauseMilliseconds.busy)
     }
     if gaps.isEmpty { endRound(hasRoom: hasRoom, at: now) }
   }
