@@ -28,6 +28,12 @@ import Glibc
     run(WorldSettings(seed: 310, minutes: 1, dhtNodeCount: 10))
   }
 
+  @Test func aNodeReturnsToPeersThatHaveDroppedTheirHashes() {
+    var settings = WorldSettings(seed: 8108, minutes: 0.7, faults: .members)
+    settings.dropsHashes = true
+    run(settings)
+  }
+
   @Test func anOlderDiskForksItsLogOnlyWithoutTheGuard() throws {
     let settings = WorldSettings(seed: 3, minutes: 0.5, faults: .rollback, syncsEachCommit: true)
     #expect(try World(settings).run().faultCounts.contains { $0.hasPrefix("rollback") })

@@ -14,7 +14,7 @@ struct Options {
   mutating func parse(_ words: [String]) throws(Wrong) {
     if words.contains("--steady") {
       (isSteady, settings.minutes) = (true, 0.15)
-      if let other = words.first(where: { ["--nodes", "--dht", "--faults", "--sync"].contains($0) }) {
+      if let other = words.first(where: { ["--nodes", "--dht", "--faults", "--sync", "--drop-hashes"].contains($0) }) {
         throw Wrong(text: "with --steady, the seed decides instead of \(other)")
       }
     }
@@ -22,6 +22,10 @@ struct Options {
     while let option = rest.popFirst() {
       if option == "--trace" {
         isTraced = true
+        continue
+      }
+      if option == "--drop-hashes" {
+        settings.dropsHashes = true
         continue
       }
       guard let value = rest.popFirst() else { throw Wrong(text: "\(option) needs a value") }

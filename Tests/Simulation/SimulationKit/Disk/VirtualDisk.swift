@@ -23,6 +23,8 @@ final class VirtualDisk: MemoryStorageDisk {
   /// Called when all commits are durable.
   var onSync: (() -> Void)?
   private(set) var commitCount = 0
+  /// The blocks whose bytes ``damage(_:of:)`` has ever changed, by log.
+  private(set) var damagedBlocks: [Fixed32: Set<UInt64>] = [:]
 
   init(syncsCommits: Bool) {
     self.syncsCommits = syncsCommits
@@ -81,6 +83,7 @@ final class VirtualDisk: MemoryStorageDisk {
   /// Changes the bytes of a block. No process notices that, and no power failure undoes it.
   func damage(_ index: UInt64, of log: Fixed32) throws {
     guard let area = area(of: log), let bytes = storage.block(index, in: area) else { return }
+    damagedBlocks[log, default: []].insert(index)
     storage.disk = nil
     defer { storage.disk = self }
     try storage.begin(.write)

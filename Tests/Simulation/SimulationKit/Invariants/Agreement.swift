@@ -57,13 +57,17 @@ struct Agreement {
   }
 
   /// A block of the views that every trusted node has gone past, and that none of them has. No rule can help then.
+  ///
+  /// Blocks before a cut are missing on purpose. They must not excuse a node that is stuck.
   func lostBlock() throws -> String? {
     let all = try bases().map { _, process in
       try process.node.base.status().views.map { (view: $0, log: try process.store.get(key: $0.key)) }
     }
     for (position, (view, _)) in (all.first ?? []).enumerated() {
       let copies = all.map { $0[position] }
-      for index in 0..<(copies.map(\.view.signedLength).min() ?? 0)
+      let end = copies.map(\.view.signedLength).min() ?? 0
+      let start = try copies.map { try $0.log.cut().start }.max() ?? 0
+      for index in min(start, end)..<end
       where try !copies.contains(where: { try $0.log.has(index) }) { return "block \(index) of \(view.name)" }
     }
     return nil

@@ -205,7 +205,8 @@ final class FaultPlan {
     nodes.filter { !$0.isLost && !$0.isRewound }.count >= count / 2 + 1
   }
 
-  private func changeMembers() throws -> Bool {
+  /// Begins to add or remove an indexer, and returns false if that is not possible now.
+  func changeMembers() throws -> Bool {
     guard let indexers = try indexers() else { return false }
     let others = world.trusted.filter { node in !indexers.contains { $0 === node } }
     if let node = others.randomElement(using: &generator), let key = node.localKey, random(0..<2) == 0 {

@@ -42,6 +42,7 @@ public final class World {
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
   lazy var faults = FaultPlan(self, SeededGenerator(seed: generator.next()))
   private(set) lazy var diskCopies = DiskCopies(self, SeededGenerator(seed: settings.seed &+ 1))
+  private lazy var compactor = Compactor(self, SeededGenerator(seed: ~settings.seed &- 1))
   private(set) lazy var models = ModelLoad(self)
   private(set) var callers: [Caller] = []
 
@@ -103,6 +104,7 @@ public final class World {
     load.begin(until: life)
     models.begin(until: life)
     faults.begin(until: life)
+    if settings.dropsHashes { compactor.begin(until: life) }
     if settings.faults.contains(.pause) {
       callers = (0..<2).map { Caller("c\($0)", self, SeededGenerator(seed: generator.next())) }
       for caller in callers { caller.begin(until: life) }
@@ -121,6 +123,7 @@ public final class World {
       }
       lostCause = lost
     }
+    for node in nodes { try StoreAudit(node).check("in the end") }
     return Report(
       traceHash: trace.hash, eventCount: trace.count, seconds: scheduler.now / 1_000_000,
       recoverySeconds: recovered, entryCount: load.acknowledged.count, refusedCount: load.refusedCount,

@@ -13,6 +13,8 @@ public struct WorldSettings: Sendable, Hashable {
   public var syncsEachCommit: Bool?
   /// The size of the DHT in which the nodes find each other. With 0 they connect by address.
   public var dhtNodeCount: Int
+  /// Whether an operator often compacts nodes and drops their hashes, beside the faults.
+  package var dropsHashes = false
 
   /// Creates settings.
   public init(
@@ -32,6 +34,7 @@ public struct WorldSettings: Sendable, Hashable {
     var text = "--seed \(seed) --nodes \(nodeCount) --minutes \(minutes) --faults \(faults.list)"
     if let syncsEachCommit { text += syncsEachCommit ? " --sync full" : " --sync normal" }
     if dhtNodeCount > 0 { text += " --dht \(dhtNodeCount)" }
+    if dropsHashes { text += " --drop-hashes" }
     return text
   }
 }
