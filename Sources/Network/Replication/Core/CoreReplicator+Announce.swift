@@ -70,13 +70,14 @@ extension CoreReplicator {
     } else {
       var found = LocalBlocks.Differences()
       if new.contiguousLength > before { found.gained = [before..<new.contiguousLength] }
+      let isForeign = old.version.map { new.version?.includesOthers(since: $0) == true } ?? false
+      if isForeign { noteForeignCommit() }
+      found += try findStored(from: cut, filled: fill, isForeign: isForeign)
+      // This loads pages, and so must come after the search for new blocks, which would take theirs for known.
       if new.contiguousLength < before && !hasClears {
         found += try local.compare(page: before / Bitfield.pageSize)
         found.lost += try missing(in: new.contiguousLength..<before)
       }
-      let isForeign = old.version.map { new.version?.includesOthers(since: $0) == true } ?? false
-      if isForeign { noteForeignCommit() }
-      found += try findStored(from: cut, filled: fill, isForeign: isForeign)
       gains = Self.joined(found.gained).map { Change(range: $0) }
       drops += Self.joined(found.lost).map { Change(range: $0, isDrop: true) }
       sawForeignChange = true

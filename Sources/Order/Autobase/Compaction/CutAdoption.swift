@@ -8,14 +8,29 @@ import Hypercore
 /// If the peers have dropped their hashes, too, some old blocks of the base cannot be proven under the present head any more.
 /// The walk also shows that none of those is needed. They are then deleted, since the next core of the view could not hold them.
 package struct CutAdoption {
+  /// A walk through the first kept state of a view.
+  private struct Walk {
+    let core: Fixed32
+    let cut: Cut
+    /// The ranges before the cut that the head did not prove at the last step.
+    let unproven: [Range<UInt64>]
+    let reach: Reach
+
+    /// Whether the walk can go on. If the core has taken over another head, blocks that the walk has passed may lack
+    /// their proof again.
+    func continues(in core: Fixed32, at cut: Cut, unproven ranges: [Range<UInt64>]) -> Bool {
+      self.core == core && self.cut == cut
+        && ranges.allSatisfy { range in unproven.contains { range.clamped(to: $0) == range } }
+    }
+  }
+
   /// Takes about 2 ms.
   private static let nodesPerStep = 128
-
   private static let blocksPerDeletion = 1_024
 
   /// Called with the number of old blocks that an adoption has deleted, if there were any.
   package var onDeletion: (Int) -> Void = { _ in }
-  private var walk: (core: Fixed32, cut: Cut, reach: Reach)?
+  private var walk: Walk?
   private var deletedCount = 0
 
   package init() {}
@@ -34,10 +49,11 @@ package struct CutAdoption {
         // A damaged block must not cost all others. A member that is down may still have it, and else the operator decides.
         try missing.lowerBound >= core.damagedLength()
       else { continue }
-      var reach = walk.flatMap { $0.core == core.key && $0.cut == cut ? $0.reach : nil } ?? Reach(version: cut.state)
-      defer { walk = (core.key, cut, reach) }
       do {
         let unproven = try core.unconnectedRanges().filter { $0.upperBound <= cut.start }
+        let earlier = walk?.continues(in: core.key, at: cut, unproven: unproven) == true ? walk : nil
+        var reach = earlier?.reach ?? Reach(version: cut.state)
+        defer { walk = Walk(core: core.key, cut: cut, unproven: unproven, reach: reach) }
         guard let isDone = try core.reading({ try advance(&reach, in: core, avoiding: unproven) }) else { return false }
         guard isDone else { return true }
         // The header is the one needed block that no node of the tree names.
