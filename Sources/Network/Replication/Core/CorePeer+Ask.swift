@@ -43,6 +43,8 @@ extension CorePeer {
       entry.kind = .block
       entry.isEarlier = true
       entry.target = block
+    } else if start == 0 {
+      entry.replacedLength = replicator.state.length
     }
     ask(request, entry)
   }

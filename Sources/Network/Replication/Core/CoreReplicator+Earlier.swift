@@ -27,6 +27,7 @@ extension CoreReplicator {
     }
     let since = stalled ?? now
     stalled = since
+    stalledBlock = next.block
     guard since + settings.hotswapMilliseconds <= now else { return }
     stalled = nil
     if let block = next.block { markInFlight(block) } else { upgrade = (next.peer, next.length, now) }

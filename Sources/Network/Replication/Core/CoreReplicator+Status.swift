@@ -50,6 +50,9 @@ extension CoreReplicator {
     if silent > 0 {
       // Peers that have not said yet which blocks they have may have the missing ones.
       waits.append(.sync(peers: silent))
+    } else if stalled != nil, let stalledBlock {
+      // A peer has the block, and is about to be asked for it under a shorter head.
+      waits.append(.blocks(stalledBlock..<stalledBlock + 1, count: 1, peers: 1))
     } else if let missing {
       waits.append(missing)
     }

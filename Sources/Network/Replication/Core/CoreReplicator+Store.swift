@@ -231,6 +231,7 @@ extension CoreReplicator {
       }
       if !asks.gets.isEmpty { item.blocks?.forEach(finished) }
       if item.entry?.isEarlier == true { foundEarlier() }
+      if let length = item.entry?.replacedLength { onUnconnectedHead?(length) }
     case .failed(let error):
       if item.entry?.kind == .reorg || item.entry?.kind == .reorgHash { reorg = nil }
       peer.failed(error, wasAsked: item.entry != nil)

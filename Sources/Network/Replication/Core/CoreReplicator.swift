@@ -38,6 +38,8 @@ public final class CoreReplicator {
   var onUnreadableBlock: (() -> Void)?
   /// Called once for a peer whose head lies before the cut, if the nodes for an upgrade from there are not stored.
   var onPeerBeforeCut: ((CorePeer) -> Void)?
+  /// Called with the former length after the log has taken over a head that no peer could prove from that length.
+  var onUnconnectedHead: ((UInt64) -> Void)?
   /// The peers, in the order in which they were added.
   public private(set) var peers: [CorePeer] = []
   /// The blocks exchanged with all peers so far. A received block counts once it is stored, which may be after its
@@ -77,6 +79,8 @@ public final class CoreReplicator {
   var reorg: ReorgSearch?
   /// Since when no blocks have arrived although a shorter head would prove more of them.
   var stalled: UInt64?
+  /// The block that will then be requested with that head.
+  var stalledBlock: UInt64?
   /// The stored nodes that peers are asked to connect to the head, and whether the log may have more of them.
   var unlinked: Set<UInt64> = []
   var mayHaveUnlinked = true

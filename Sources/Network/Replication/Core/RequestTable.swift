@@ -11,6 +11,8 @@ struct RequestTable: Sendable {
     var hasUpgrade = false
     /// Whether that head may be shorter than ours.
     var isEarlier = false
+    /// Our length, if the request is for a longer head that the peer cannot prove from there.
+    var replacedLength: UInt64?
     /// Whether nobody waits for the blocks: see ``CoreReplicator/setBackfill(_:at:)``.
     var isBackfill = false
     var fork: UInt64 = 0

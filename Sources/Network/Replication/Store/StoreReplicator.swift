@@ -49,6 +49,8 @@ public final class StoreReplicator {
   package var onUnreadableBlock: ((Hypercore) -> Void)?
   /// Called once for a connection whose peer has a log that ends before the cut here, and cannot be upgraded from there.
   package var onPeerBeforeCut: ((ReplicationStream) -> Void)?
+  /// Called with a log and its former length after it has taken over a head that no peer could prove from that length.
+  package var onUnconnectedHead: ((Hypercore, UInt64) -> Void)?
 
   /// Called when data of a completely downloaded log has arrived. If it is set, the owner stores the data soon, by
   /// ``storeArrivals(with:)`` or ``flush()``: see ``readCompleted()``.
@@ -182,6 +184,7 @@ public final class StoreReplicator {
   private func makeReplicator(_ log: Hypercore) -> CoreReplicator {
     let replicator = CoreReplicator(log, settings: settings.core)
     replicator.onUnreadableBlock = { [weak self] in self?.onUnreadableBlock?(log) }
+    replicator.onUnconnectedHead = { [weak self] in self?.onUnconnectedHead?(log, $0) }
     replicator.onPeerBeforeCut = { [weak self] peer in
       guard let stream = self?.streams.first(where: { $0.carrier === peer.carrier }) else { return }
       if !exchange(&stream.isReportedBehind, with: true) { self?.onPeerBeforeCut?(stream) }

@@ -32,6 +32,8 @@ package struct CutAdoption {
   package var onDeletion: (Int) -> Void = { _ in }
   private var walk: Walk?
   private var deletedCount = 0
+  /// The cores that had no block without a proof before their own cut.
+  private var tidyCores: Set<Fixed32> = []
 
   package init() {}
 
@@ -39,36 +41,56 @@ package struct CutAdoption {
   ///
   /// - Returns: whether there is more to do even if no block arrives.
   package mutating func step(_ base: Autobase) throws -> Bool {
-    guard case let cuts?? = base.whereabouts.offeredCuts[base.systemKey], cuts.count == base.allViews.count else {
-      walk = nil
-      return false
-    }
-    for (view, cut) in zip(base.allViews, cuts) {
-      guard let missing = view.storage.missingRange, missing.lowerBound < cut.start, cut.state <= view.fixedLength,
-        let core = (view.storage as? StoredView)?.core,
-        // A damaged block must not cost all others. A member that is down may still have it, and else the operator decides.
-        try missing.lowerBound >= core.damagedLength()
-      else { continue }
-      do {
-        let unproven = try core.unconnectedRanges().filter { $0.upperBound <= cut.start }
-        let earlier = walk?.continues(in: core.key, at: cut, unproven: unproven) == true ? walk : nil
-        var reach = earlier?.reach ?? Reach(version: cut.state)
-        defer { walk = Walk(core: core.key, cut: cut, unproven: unproven, reach: reach) }
-        guard let isDone = try core.reading({ try advance(&reach, in: core, avoiding: unproven) }) else { return false }
-        guard isDone else { return true }
-        // The header is the one needed block that no node of the tree names.
-        guard try core.has(0), unproven.first?.lowerBound != 0, try Hyperbee(core).endsBatch(at: cut.state) else {
-          return false
-        }
-        try base.storage.write(isRelaxed: true) {
-          guard let range = unproven.first else { return try core.setCut(cut) }
-          deletedCount += try core.dropUnconnected(range, limit: Self.blocksPerDeletion)
-        }
-        if try core.cut() == cut, deletedCount > 0 { onDeletion(exchange(&deletedCount, with: 0)) }
-        return true
-      } catch  where Autobase.isUnreadable(error) { return false }
+    let offered = (base.whereabouts.offeredCuts[base.systemKey] ?? nil) ?? []
+    for (index, view) in base.allViews.enumerated() {
+      guard let core = (view.storage as? StoredView)?.core else { continue }
+      let cut = offered.count == base.allViews.count ? offered[index] : nil
+      if let cut, try isDue(cut, for: view, core) { return try adopt(cut, in: core, base) }
+      // An earlier release has adopted cuts without deleting the blocks that it could not prove.
+      guard !tidyCores.contains(core.key) else { continue }
+      let own = try core.cut()
+      if try own.state <= view.fixedLength && core.unconnectedRanges().contains(where: { $0.upperBound <= own.start }) {
+        if try adopt(own, in: core, base) { return true }
+      } else {
+        tidyCores.insert(core.key)
+      }
     }
     return false
+  }
+
+  /// Whether a view lacks blocks that the peers have given up.
+  private func isDue(_ cut: Cut, for view: View, _ core: Hypercore) throws -> Bool {
+    guard let missing = view.storage.missingRange, missing.lowerBound < cut.start, cut.state <= view.fixedLength else {
+      return false
+    }
+    // A damaged block must not cost all others. A member that is down may still have it, and else the operator decides.
+    return try missing.lowerBound >= core.damagedLength()
+  }
+
+  /// Takes one step: of the walk, of the deletion, or the last step, which stores the cut.
+  ///
+  /// - Returns: false if the walk waits for a block or a proof.
+  private mutating func adopt(_ cut: Cut, in core: Hypercore, _ base: Autobase) throws -> Bool {
+    do {
+      let unproven = try core.unconnectedRanges().filter { $0.upperBound <= cut.start }
+      let earlier = walk?.continues(in: core.key, at: cut, unproven: unproven) == true ? walk : nil
+      var reach = earlier?.reach ?? Reach(version: cut.state)
+      defer { walk = Walk(core: core.key, cut: cut, unproven: unproven, reach: reach) }
+      guard let isDone = try core.reading({ try advance(&reach, in: core, avoiding: unproven) }) else { return false }
+      guard isDone else { return true }
+      // The header is the one needed block that no node of the tree names.
+      guard try core.has(0), unproven.first?.lowerBound != 0, try Hyperbee(core).endsBatch(at: cut.state) else {
+        return false
+      }
+      try base.storage.write(isRelaxed: true) {
+        guard let range = unproven.first else { return try core.setCut(cut) }
+        deletedCount += try core.dropUnconnected(range, limit: Self.blocksPerDeletion)
+      }
+      if deletedCount > 0, try core.unconnectedRanges().allSatisfy({ $0.upperBound > cut.start }) {
+        onDeletion(exchange(&deletedCount, with: 0))
+      }
+      return true
+    } catch  where Autobase.isUnreadable(error) { return false }
   }
 
   /// Visits some more nodes of the first kept state.

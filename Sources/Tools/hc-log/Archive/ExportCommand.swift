@@ -76,7 +76,15 @@ struct ExportCommand: ParsableCommand {
           blocks += count
           progress.advance(by: UInt64(count))
         }
-        let missing = export.head.tree.length - UInt64(blocks)
+        let unproven = try log.unconnectedRanges().reduce(0) {
+          try $0 + log.storedBlockIndexes(in: $1, limit: .max).count
+        }
+        if unproven > 0 {
+          Messages.warning(
+            "the archive lacks \(counted(unproven, "stored block")) of \(name) that only an earlier head proves")
+          Messages.hint("`registry-admin backup` copies the whole store, with those blocks")
+        }
+        let missing = export.head.tree.length - min(export.head.tree.length, UInt64(blocks + unproven))
         if missing > 0 {
           Messages.warning(
             "\(missing) of \(counted(export.head.tree.length, "block")) of \(name) "

@@ -179,6 +179,13 @@ public final class NodeDriver {
         "I cannot upgrade \(peer): its logs end before the history that I keep. A node or tool of hypertools catches up "
           + "by itself; a JavaScript peer needs another peer or an empty storage", "peer-before-cut")
     }
+    replicator.onUnconnectedHead = { [unowned self] log, length in
+      guard log.key == node.localKey else { return }
+      onNotice(
+        "My peers have more of my own log than its \(counted(length, "entry", "entries")) here, and lack the hashes to compare "
+          + "those. I take their log. If I have taken writes since this store went back in time, those writes are lost",
+        "log-replaced")
+    }
     order?.divergence.card = { [unowned self] in card(of: $0) }
     order?.voter.card = { [unowned self] in card(of: $0) }
     startTime = now
