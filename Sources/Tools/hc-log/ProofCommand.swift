@@ -59,6 +59,11 @@ struct ProofCommand: ParsableCommand {
       }
       // Read the block first, since its error says why it is missing.
       _ = try log.block(at: index)
+      guard try log.levelsToHead(from: 2 * index) == 0 else {
+        throw ToolError(
+          .refused, "only an earlier head proves block \(index): the hashes up to the present head are not stored",
+          hint: "`hc-log replicate` fetches them from a peer that has kept them")
+      }
       let proof = try FullyRemoteProof(key: log.key, prover: log.prover(), block: index) { try log.storedBlock($0) }
       var record = JSONObject([("type", "proof")])
       record["core"] = .string(options.text(log.key))

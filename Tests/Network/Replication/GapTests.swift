@@ -110,6 +110,14 @@ import Testing
     let kept = stored.filter { $0 % 97 == 0 }
     #expect(try Excerpt(decoding: Excerpt(of: reader.log, blocks: kept).encoded()).blocks.count == kept.count)
 
+    // A copy of the reader gets the newest blocks, although it meets many that the reader cannot prove.
+    let copy = network.add(try TestNode(nil, key: writer.log.key))
+    copy.replicator.downloadPolicy = .everything
+    try network.connect(reader, copy)
+    try network.run(milliseconds: 500)
+    #expect(try copy.log.has(reader.log.length - 10..<reader.log.length), "seed \(seed)")
+    #expect(try kept.allSatisfy(copy.log.has), "seed \(seed)")
+
     // The reader's own compaction then leaves nothing of the earlier heads.
     try Self.compact(reader, before: reader.log.length - 10) { $0 % 97 == 0 }
     #expect(try reader.log.unconnectedRanges().isEmpty, "seed \(seed)")

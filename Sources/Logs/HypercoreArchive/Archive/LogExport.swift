@@ -54,6 +54,11 @@ public struct LogExport {
     }
   }
 
+  /// How many stored blocks the export leaves out, because only an earlier head proves them.
+  package func unprovenBlockCount() throws -> Int {
+    try log.unconnectedRanges().reduce(0) { try $0 + log.storedBlockIndexes(in: $1, limit: .max).count }
+  }
+
   private struct Section {
     var first: UInt64
     var blocks: [[UInt8]]

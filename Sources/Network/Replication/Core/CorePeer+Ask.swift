@@ -129,6 +129,10 @@ extension CorePeer {
       while candidates != 0 {
         let index = word << 6 + UInt64(candidates.trailingZeroBitCount)
         guard requests.blockCount < limit else { return index }
+        if let run = unprovableRun(at: index) {
+          candidates &= ~Bitfield.mask(of: run, word: word)
+          continue
+        }
         candidates &= candidates - 1
         guard try ask(for: index) else { return range.upperBound }
       }
@@ -141,13 +145,19 @@ extension CorePeer {
   ///
   /// - Returns: false if the peer cannot prove the block.
   func ask(for index: UInt64, priority: UInt64 = 0) throws -> Bool {
-    guard !isUnproving, let levels = try levels(to: index) else { return false }
+    guard unprovableRun(at: index) == nil, let levels = try levels(to: index) else { return false }
     replicator.markInFlight(index)
     nextAsk = replicator.now + pace.spacing(ofSize: blockByteCount)
     ask(
       ProofRequest(block: .init(index: index, nodes: levels), manifest: tellsManifest),
       .init(kind: .block, target: index), priority: priority)
     return true
+  }
+
+  /// The run around a block, if the peer has refused its first block and then announced that block again. The peer then
+  /// has the run only under a shorter head, and may still prove the blocks after the gap that follows it.
+  private func unprovableRun(at index: UInt64) -> Range<UInt64>? {
+    refusedRuns.first { $0.contains(index) && have.contains($0.lowerBound) }
   }
 
   /// The number of siblings to request with a block. They must lead to a node that is either known or arrives with
@@ -182,6 +192,7 @@ extension CorePeer {
   func askAgain() {
     cursor = 0
     unproven = nil
+    refusedRuns = []
   }
 
   /// Ends the current run, so that the next block starts a new one.

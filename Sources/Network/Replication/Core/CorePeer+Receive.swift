@@ -131,6 +131,7 @@ extension CorePeer {
 
   /// The most blocks to look at for the end of a run.
   private static let longestRun: UInt64 = 4_096
+  private static let refusedRunLimit = 256
 
   private func receive(_ refusal: NoDataMessage) {
     guard let entry = requests.entry(refusal.request) else { return }
@@ -144,6 +145,9 @@ extension CorePeer {
       let length = min(endOfRun(from: entry.target), remote.length)
       if entry.target < length && (entry.isEarlier ? length < entry.length : unproven == nil) {
         unproven = (entry.target, length, replicator.now + replicator.settings.earlierRetryMilliseconds)
+      }
+      if entry.target < length, !refusedRuns.contains(where: { $0.contains(entry.target) }) {
+        refusedRuns = refusedRuns.suffix(Self.refusedRunLimit - 1) + [entry.target..<length]
       }
       // The peer may have the block and be unable to prove it. So let it announce the block again.
       localWants.forget(entry.target..<entry.target + 1)

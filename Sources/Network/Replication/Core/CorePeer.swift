@@ -70,6 +70,8 @@ public final class CorePeer {
   var unproven: (index: UInt64, length: UInt64, end: UInt64)?
   /// The lengths of requested heads that are not connected to ours, and the earliest time for the same request.
   var unconnected: [UInt64: UInt64] = [:]
+  /// The runs of blocks whose first block the peer has refused. Only a run at a time is ``unproven``.
+  var refusedRuns: [Range<UInt64>] = []
   var wasAskedForManifest = false
   /// The nodes for whose connection to the head the peer was asked.
   var askedLinks: Set<UInt64> = []

@@ -76,9 +76,7 @@ struct ExportCommand: ParsableCommand {
           blocks += count
           progress.advance(by: UInt64(count))
         }
-        let unproven = try log.unconnectedRanges().reduce(0) {
-          try $0 + log.storedBlockIndexes(in: $1, limit: .max).count
-        }
+        let unproven = try export.unprovenBlockCount()
         if unproven > 0 {
           Messages.warning(
             "the archive lacks \(counted(unproven, "stored block")) of \(name) that only an earlier head proves")
