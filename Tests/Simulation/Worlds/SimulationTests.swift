@@ -40,7 +40,9 @@ import Glibc
     let unguarded = World(settings)
     unguarded.noticesReboots = false
     let violation = #expect(throws: (any Error).self) { try unguarded.run() }
-    #expect(violation.map { "\($0)" }?.contains("hold different heads") == true)
+    // The checker sees the fork only in two heads of the same length. Otherwise the nodes find it, and freeze the log.
+    let text = violation.map { "\($0)" } ?? ""
+    #expect(text.contains("hold different heads") || text.contains("its own log has two histories"), "\(text)")
   }
 
   @Test func signingAdvancesDuringTheLoad() {
