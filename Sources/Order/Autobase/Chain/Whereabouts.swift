@@ -47,10 +47,28 @@ final class Whereabouts {
     offeredLinks = checked(new.offers.flatMap(\.links))
     let states = new.offers.compactMap { offer in (try? Excerpt(decoding: offer.state)).map { ($0, offer) } }
     offeredStates = states.map(\.0)
-    offeredCuts = Dictionary(states.map { ($0.key, $1.isWhole ? [] : $1.cuts.isEmpty ? nil : $1.cuts) }) { a, b in
-      [a, b].compactMap(\.self).min { $0.reversed().lexicographicallyPrecedes($1.reversed()) { $0.start < $1.start } }
-    }
+    offeredCuts = Dictionary(grouping: states, by: \.0.key).mapValues(Self.earliestCuts)
     return before != (offeredLinks.map(\.key), offeredStates.map(\.key))
+  }
+
+  /// The cuts from which on the peers of one core have all blocks between them.
+  ///
+  /// A peer that is behind may have an early cut, and a state that ends before the cuts of the others. No peer has the blocks
+  /// in between, so its cuts do not count.
+  private static func earliestCuts(of peers: [(state: Excerpt, offer: Offer)]) -> [Cut]? {
+    var earliest: [Cut]?
+    for (state, offer) in peers.sorted(by: { $0.state.length > $1.state.length }) {
+      guard offer.isWhole || !offer.cuts.isEmpty else { continue }
+      let cuts = offer.isWhole ? [] : offer.cuts
+      guard let known = earliest else {
+        earliest = cuts
+        continue
+      }
+      let reachesKnownCut = state.length > known.last?.state ?? 0
+      let isEarlier = cuts.reversed().lexicographicallyPrecedes(known.reversed()) { $0.start < $1.start }
+      if reachesKnownCut, isEarlier { earliest = cuts }
+    }
+    return earliest
   }
 
   /// Whether a peer has all that the base lacks of a core's state, so that it can fetch that before it moves there. Nil if no peer

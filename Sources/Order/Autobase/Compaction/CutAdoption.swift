@@ -34,6 +34,8 @@ package struct CutAdoption {
   private var deletedCount = 0
   /// The cores that had no block without a proof before their own cut.
   private var tidyCores: Set<Fixed32> = []
+  /// The cores whose own cut has needed such a block.
+  private var blockedCores: Set<Fixed32> = []
 
   package init() {}
 
@@ -46,15 +48,30 @@ package struct CutAdoption {
       guard let core = (view.storage as? StoredView)?.core else { continue }
       let cut = offered.count == base.allViews.count ? offered[index] : nil
       if let cut, try isDue(cut, for: view, core) { return try adopt(cut, in: core, base) }
-      // An earlier release has adopted cuts without deleting the blocks that it could not prove.
-      guard !tidyCores.contains(core.key) else { continue }
-      let own = try core.cut()
-      if try own.state <= view.fixedLength && core.unconnectedRanges().contains(where: { $0.upperBound <= own.start }) {
-        if try adopt(own, in: core, base) { return true }
-      } else {
-        tidyCores.insert(core.key)
-      }
+      if !tidyCores.contains(core.key), try tidy(view, core, offered: cut, base) { return true }
     }
+    return false
+  }
+
+  /// Deletes the blocks without a proof that a compaction, or an adoption by an earlier release, has left before the own cut.
+  ///
+  /// - Returns: whether there is more to do at once.
+  private mutating func tidy(_ view: View, _ core: Hypercore, offered: Cut?, _ base: Autobase) throws -> Bool {
+    let own = try core.cut()
+    guard let range = try core.unconnectedRanges().first, range.upperBound <= own.start else {
+      tidyCores.insert(core.key)
+      return false
+    }
+    guard own.state <= view.fixedLength else { return false }
+    // In the prologue, no earlier head proves such a block, so it counts as damage. If the own cut needs the block and
+    // the peers have deleted it, only their later cut ends that.
+    if blockedCores.contains(core.key), range.upperBound <= view.manifest.start, let offered, offered.start > own.start,
+      offered.state <= min(view.fixedLength, core.wholeLength)
+    {
+      return try adopt(offered, in: core, base)
+    }
+    if try adopt(own, in: core, base) { return true }
+    blockedCores.insert(core.key)
     return false
   }
 

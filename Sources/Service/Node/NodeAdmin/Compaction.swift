@@ -143,17 +143,22 @@ package struct Compaction {
   /// The system view and its former cores. The last state of a former core proves who was a member. Those blocks stay
   /// in all of the cores, since a former core may read them from a later one (docs/internals/adr/0057).
   private func systemParts() throws -> [Part] {
-    var kept = systemMarks
+    var proofs = BlockMarks()
     var formers: [Hypercore] = []
     for log in try FormerViews.keys(of: node, named: "_system", limit: .max).map(open) where log.length > 1 {
       // A node that has skipped that state has nothing to keep of it.
       guard let last = try? node.store.read({ try Self.walk(Hyperbee(log), at: log.length, before: log.length).all })
       else { continue }
-      kept.formUnion(last)
+      proofs.formUnion(last)
       formers.append(log)
     }
-    return [(system, point.systemCut, kept.has)]
-      + formers.map { ($0, Cut(start: min($0.length, point.systemCut.start), state: $0.length), kept.has) }
+    // A block that the present core cannot prove is no proof of anything, and would count as damage.
+    let unproven = try system.unconnectedRanges()
+    let isKept: (UInt64) -> Bool = { [systemMarks, proofs] block in
+      systemMarks.has(block) || proofs.has(block) && !unproven.contains { $0.contains(block) }
+    }
+    return [(system, point.systemCut, isKept)]
+      + formers.map { ($0, Cut(start: min($0.length, point.systemCut.start), state: $0.length), isKept) }
   }
 
   /// The cores that the view had before the indexers changed. A core that has no state after the cut loses all blocks that
@@ -202,8 +207,10 @@ package struct Compaction {
 
   /// - Returns: how many blocks it deleted.
   package func carryOut() throws -> Int {
-    try parts().reduce(0) {
+    let count = try parts().reduce(0) {
       try $0 + node.store.thin($1.log, before: min($1.cut.start, $1.log.length), isKept: $1.isKept)
     }
+    for log in [view, system] { try log.dropIdleHeads() }
+    return count
   }
 }

@@ -90,6 +90,7 @@ final class Compactor {
   private func compact(_ node: SimulatedNode) {
     let changeCount = random(0..<2) == 0 ? 0 : random(0..<10)
     node.post("is asked to compact and to drop hashes") { [self] process in
+      guard !world.members.isOnAbandonedSide(process) else { return }
       do {
         try compact(process, keeping: changeCount)
       } catch  where Self.isTemporary(error) {

@@ -292,6 +292,7 @@ final class FaultPlan {
     guard let node = world.trusted.randomElement(using: &generator) else { return false }
     let changeCount = random(0..<20)
     node.post("is asked to compact") { [self] process in
+      guard !world.members.isOnAbandonedSide(process) else { return }
       // As for the command, it may fail because the disk is full or blocks are missing.
       guard let plan = try? Compaction(process.node, keeping: changeCount), (try? plan.announce()) != nil else {
         return

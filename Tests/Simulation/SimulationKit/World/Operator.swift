@@ -24,6 +24,14 @@ final class Operator {
   /// Whether all requests have taken effect.
   var isIdle: Bool { wishes.isEmpty && lostQuorum == nil }
 
+  /// Whether a node still follows indexers that were only taken for lost, and may sign a history of their own. Its compaction
+  /// would delete writes that the other side has yet to order (docs/reference/recovery.md), so the operator runs none there.
+  func isOnAbandonedSide(_ process: NodeProcess) -> Bool {
+    guard let lost = lostQuorum?.lost else { return false }
+    let running = world.trusted.filter { !$0.isLost }.compactMap(\.localKey).filter(lost.contains)
+    return process.node.base.info.indexers.contains { running.contains($0.key) }
+  }
+
   func add(_ key: Fixed32) throws { try wish(key, isMember: true) }
 
   /// Lets a node join with an invitation. If that has no effect in time, as when the inviter fails, the operator adds it.
