@@ -78,6 +78,34 @@ import Testing
     #expect(try !log.provesUpgrade(from: 150))
   }
 
+  /// A request that was sent before the compaction may be answered after it.
+  @Test(arguments: [true, false]) func aLateBlockIsNotStoredBelowADeletedNode(inSameProcess: Bool) throws {
+    let source = try Corestore.inMemory().get(name: "log")
+    try source.append(Self.blocks(0..<64))
+    let directory = TemporaryDirectory()
+    let store = try Corestore(directory: directory.path)
+    let log = try store.get(key: source.key)
+    try log.apply(source.proof(for: ProofRequest(upgrade: .init(start: 0, length: 64), manifest: true)))
+    let verifier = BlockVerifier(log)
+    func receive(_ index: UInt64, siblingCount: UInt64) throws -> BlockVerifier.Outcome {
+      let block = try #require(try source.proof(for: .init(block: .init(index: index, nodes: siblingCount))).block)
+      return try store.write {
+        try verifier.refresh()
+        let outcome = try verifier.add(block: index, block.value[...], siblings: block.nodes[...])
+        try verifier.store()
+        return outcome
+      }
+    }
+    #expect(try receive(8, siblingCount: 6) == .proven)
+    let other = try inSameProcess ? store : Corestore(directory: directory.path)
+    let compacted = try other.get(key: log.key)
+    try compacted.setCut(Cut(start: 60, state: 60))
+    _ = try other.thin(compacted, before: 60) { _ in false }
+    _ = try other.dropHashes(of: compacted)
+    #expect(try receive(9, siblingCount: 0) == .waits)
+    #expect(try log.audit().faults.isEmpty)
+  }
+
   @Test func aStepThatLeavesABlockWithoutProofIsUndone() throws {
     let store = try Corestore.inMemory()
     let log = try store.get(name: "log")

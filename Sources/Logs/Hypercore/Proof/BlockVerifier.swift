@@ -27,6 +27,8 @@ public final class BlockVerifier {
   private let log: Hypercore
   private var tree = MerkleTree()
   private var known: [UInt64: TreeNode] = [:]
+  /// Changes whenever this process, or another one, may have deleted nodes.
+  private var deletionStamp: UInt64 = 0
   private var newNodes: [TreeNode] = []
   private var newBlocks: [StoredBlock] = []
   private var path: [TreeNode] = []
@@ -42,7 +44,11 @@ public final class BlockVerifier {
 
   /// Reads the state of the log that the open transaction sees.
   public func refresh() throws {
-    let current = try log.mainState.tree
+    let state = try log.mainState
+    // A remembered node counts as stored. After a compaction has deleted it, a block below it would be stored without a proof.
+    let stamp = state.context.generation &+ state.nodeDeletionCount
+    if exchange(&deletionStamp, with: stamp) != stamp, newBlocks.isEmpty { forget() }
+    let current = state.tree
     guard current != tree else { return }
     if current.fork != tree.fork || current.length < tree.length { known.removeAll() }
     tree = current

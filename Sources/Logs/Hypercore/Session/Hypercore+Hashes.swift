@@ -94,6 +94,7 @@ extension LogState {
       try storage.putNodes(rest, in: id)
     }
     recent.removeAll()
+    nodeDeletionCount &+= 1
   }
 
   /// The first of some blocks whose stored nodes do not hash to a root of the head or of an earlier head.

@@ -69,6 +69,7 @@ extension Hypercore {
       }
       context.touch(main)
       main.recent.removeAll()
+      main.nodeDeletionCount &+= 1
       try context.storage.deleteEntries(range, in: main.id)
       var known = try main.earlierHeads()
       known.heads.removeAll { range.contains($0.length - 1) }

@@ -16,6 +16,8 @@ final class LogState: NodeReader {
   var isTouched = false
   /// Number of transactions in which this process changed the state.
   var changeCount: UInt64 = 0
+  /// Number of times that this process has deleted tree nodes without truncating the log.
+  var nodeDeletionCount: UInt64 = 0
   /// The ranges of blocks that the open transaction has cleared.
   var pendingClears: [Range<UInt64>] = []
   /// A range with all blocks that the open transaction has stored other than by appending them.
