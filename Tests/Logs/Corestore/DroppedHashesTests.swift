@@ -78,6 +78,17 @@ import Testing
     #expect(try !log.provesUpgrade(from: 150))
   }
 
+  /// The proof of a kept block contains the roots of some shorter logs, so a peer of such a length needs no new start.
+  @Test func aKeptBlockAllowsUpgradesFromTheLengthsOnItsPath() throws {
+    let store = try Corestore.inMemory()
+    let log = try store.get(name: "log")
+    try log.append(Self.blocks(0..<400))
+    try log.setCut(Cut(start: 390, state: 390))
+    _ = try store.thin(log, before: 390) { $0 == 1 }
+    _ = try store.dropHashes(of: log)
+    #expect(try (1..<300).filter { try log.provesUpgrade(from: $0) } == [1, 2, 4, 8, 16, 32, 64, 128, 256])
+  }
+
   /// A request that was sent before the compaction may be answered after it.
   @Test(arguments: [true, false]) func aLateBlockIsNotStoredBelowADeletedNode(inSameProcess: Bool) throws {
     let source = try Corestore.inMemory().get(name: "log")
