@@ -41,7 +41,8 @@ extension Corestore {
     delete: (_ step: Range<UInt64>, _ found: [UInt64]) throws -> Int
   ) throws -> Int {
     let storage = context.storage as? SQLiteStorage
-    let pages = try storage.map { try FreePages($0) }
+    // This takes a connection of its own, and most logs of an old store have nothing left to delete.
+    var pages: FreePages?
     func rows(_ step: Range<UInt64>) throws -> String {
       let area = try log.area
       return "blocks WHERE id >= \(BlockID.make(area, step.lowerBound)) AND id < \(BlockID.make(area, step.upperBound))"
@@ -64,6 +65,7 @@ extension Corestore {
       defer { start = step.upperBound }
       guard try !find(step).isEmpty else { continue }
       storage?.database.endIdleRead()
+      if pages == nil { pages = try storage.map { try FreePages($0) } }
       let room = try knownRoom ?? pages?.prepareStep() ?? .max
       while step.count > 1, try byteCount(step) > min(room, Self.stepByteCount) { step = step.prefix(step.count / 2) }
       let found = try find(step)
