@@ -44,7 +44,11 @@ struct AreaAuditor {
     let reader = rows.reader(of: area)
     var known = Audit.Known()
     known.sharedLength = min(area.dependency?.length ?? 0, head.length)
-    if isQuiet { known.subtrees = try rows.scan(area, onBlocks) }
+    if isQuiet {
+      let scan = try rows.scan(area, onBlocks)
+      known.subtrees = scan.subtrees
+      known.gaps = scan.gaps
+    }
     let audit = try Audit(
       of: Audit.Head(length: head.length, fork: head.fork, treeHash: head.rootHash, signature: head.signature),
       and: Audit.Earlier.stored(in: rows.storage, area), under: verifier, knowing: known, nodes: reader,

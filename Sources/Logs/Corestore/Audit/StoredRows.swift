@@ -24,14 +24,14 @@ final class StoredRows {
 
   /// Finds the subtrees without damage, in one pass over the rows of an area. Finds none in a storage without an SQLite
   /// file.
-  func scan(_ area: Area, _ onBlocks: (UInt64) -> Void) throws -> [UInt64: TreeNode] {
-    guard let storage = storage as? SQLiteStorage else { return [:] }
-    var scan = SubtreeScan()
-    // Rows that the scan cannot read are looked up again one by one.
+  func scan(_ area: Area, _ onBlocks: (UInt64) -> Void) throws -> SubtreeScan {
     let start = min(area.dependency?.length ?? 0, area.head.length)
+    var scan = SubtreeScan(from: start)
+    guard let storage = storage as? SQLiteStorage else { return scan }
+    // Rows that the scan cannot read are looked up again one by one.
     _ = try told(nil) { try storage.scan(start..<area.head.length, in: area.id, into: &scan, onBlocks) }
     scan.close()
-    return scan.subtrees
+    return scan
   }
 
   /// The files in which blocks of an area had other bytes, though the files looked the same.

@@ -28,6 +28,17 @@ enum PackedNodes {
     return hash == Fixed32() && size == 0 ? nil : TreeNode(index: index, size: size, hash: hash)
   }
 
+  /// The stored node of an entry that covers the fewest blocks.
+  static func lowest(ofEntry entry: UInt64, in bytes: UnsafeRawBufferPointer) -> TreeNode? {
+    var index = 2 * entry
+    while true {
+      if let node = node(index, in: bytes) { return node }
+      // The parent of a left child belongs to a later entry.
+      guard FlatTree.sibling(index) < index else { return nil }
+      index = FlatTree.parent(index)
+    }
+  }
+
   /// Whether an entry contains exactly this node.
   static func holds(_ node: TreeNode, _ bytes: UnsafeRawBufferPointer) -> Bool {
     let offset = Int(FlatTree.depth(node.index)) * nodeSize

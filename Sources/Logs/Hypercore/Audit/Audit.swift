@@ -108,6 +108,8 @@ public struct Audit: Sendable {
   public struct Known: Sendable {
     /// Subtrees that a ``SubtreeScan`` found to be correct.
     public var subtrees: [UInt64: TreeNode] = [:]
+    /// The blocks that those subtrees lack.
+    package var gaps: [UInt64: SubtreeScan.Gaps] = [:]
     /// Number of blocks at the start that belong to another log, which has its own audit.
     public var sharedLength: UInt64 = 0
 
@@ -183,8 +185,10 @@ public struct Audit: Sendable {
     if FlatTree.rightSpan(index) / 2 < known.sharedLength { return }
     guard let node else { return try descend(index, nodes, block, firstBlock) }
     if known.subtrees[index] == node {
-      checkedBlocks += FlatTree.countLeaves(index)
-      checkedBytes += node.size
+      let gaps = known.gaps[index] ?? SubtreeScan.Gaps()
+      checkedBlocks += FlatTree.countLeaves(index) - gaps.blockCount
+      checkedBytes += node.size - gaps.byteCount
+      missingBlocks += gaps.blockCount
       return
     }
     guard let leftIndex = FlatTree.leftChild(index), let rightIndex = FlatTree.rightChild(index) else {
