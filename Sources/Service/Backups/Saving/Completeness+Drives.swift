@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
@@ -12,10 +13,20 @@ extension Completeness {
   static func lackingDrives(
     in store: Corestore, orAmong others: [BackupManifest.Log] = []
   ) throws -> [(name: String, key: Fixed32)] {
-    guard try RegistryNode.baseKey(in: store) != nil else { return [] }
-    let keys =
-      try store.cores().filter { try store.length(of: $0) > 0 }.map(\.key) + others.filter { $0.length > 0 }.map(\.key)
+    guard let base = try RegistryNode.baseKey(in: store) else { return [] }
+    // The registry's own views are no drives, and each change of the indexers adds some.
+    let stored = try store.read {
+      try store.cores().filter { try !isView($0, of: base, in: store) && store.length(of: $0) > 0 }
+    }
+    let keys = stored.map(\.key) + others.filter { $0.length > 0 }.map(\.key)
     return try lackingDrives(among: Set(keys).sorted(), in: store)
+  }
+
+  /// Whether a log holds or has held a view of a base. This does not open the log, which may be damaged.
+  private static func isView(_ log: CoreRecord, of base: Fixed32, in store: Corestore) -> Bool {
+    // A log whose marks cannot be read is looked up like any other.
+    func mark(_ key: String) -> [UInt8]? { try? store.context.storage.userData(key, in: log.area) }
+    return mark(UserDataKey.view) != nil && mark(UserDataKey.referrer) == base.bytes
   }
 
   /// The entries without versions that name one of these logs, and whose files are not all in the store.
