@@ -34,8 +34,8 @@ final class Whereabouts {
   }
 
   private func checked(_ links: [[UInt8]]) -> [Link] {
-    var known = Dictionary((chain + offeredLinks).map { ($0.bytes, $0) }) { first, _ in first }
-    return links.compactMap { known.removeValue(forKey: $0) ?? Link($0, base.keys) }
+    var known = Dictionary((chain + offeredLinks).map { (LinkBytes($0.bytes), $0) }) { first, _ in first }
+    return links.compactMap { known.removeValue(forKey: LinkBytes($0)) ?? Link($0, base.keys) }
   }
 
   // MARK: Of peers

@@ -100,7 +100,7 @@ public final class CardExchange {
     table.saved(card.writer)
   }
 
-  /// The cards with a statement that the store does not hold yet.
+  /// The cards that the store should hold, and does not hold yet.
   var unsaved: [NodeCard] {
     table.writers.compactMap { table[$0] }.filter { !$0.isSaved }.map(\.card)
   }
@@ -262,9 +262,10 @@ public final class CardExchange {
   }
 
   func noteCompany(_ now: UInt64) {
-    var (new, links) = (Company(), Set<[UInt8]>())
+    var new = Company()
+    var links = Set<LinkBytes>()
     new.offers = peers.compactMap(\.offer)
-    for index in new.offers.indices { new.offers[index].links.removeAll { !links.insert($0).inserted } }
+    for index in new.offers.indices { new.offers[index].links.removeAll { !links.insert(LinkBytes($0)).inserted } }
     new.absent = table.writers.filter { presence(of: $0, now: now) != .up }
     if exchange(&company, with: new) != new { onCompany() }
   }

@@ -30,6 +30,9 @@ package struct CardTable {
   mutating func put(_ card: NodeCard, isNews: Bool, now: UInt64) {
     var entry = entries[card.writer] ?? Entry(card: card)
     if entry.card.sealed.statement != card.sealed.statement { (entry.isSaved, entry.isIntroduced) = (false, false) }
+    // A remembered card may be the last one of a node that is gone. Unless the store gets that card, its signature is
+    // checked again after each start.
+    if !isNews { entry.isSaved = false }
     entry.card = card
     entries[card.writer] = entry
     if isNews { heard(card.writer, now: now) }

@@ -22,7 +22,8 @@ package final class HeartbeatService {
   ) {
     (self.node, self.name, self.software, self.settings) = (node, name, software, settings)
     // Skip cards that cannot be read: peers send them again soon.
-    let stored = ((try? node.base.writers()) ?? []).compactMap { try? node.card(of: $0) }
+    let writers = (try? node.base.writers()) ?? []
+    let stored = (try? node.store.read { writers.compactMap { try? node.card(of: $0) } }) ?? []
     var author: CardAuthor?
     if let local = node.base.local, let keyPair = local.keyPair, let manifest = local.manifest,
       let server = node.serverKeyPair?.publicKey
