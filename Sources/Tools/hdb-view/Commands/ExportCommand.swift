@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import HypercoreArchive
 import ToolKit
 
 struct ExportCommand: ParsableCommand {
@@ -23,14 +24,22 @@ struct ExportCommand: ParsableCommand {
   func run() throws {
     let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
-    let file = try AtomicFile(path, replacing: false)
-    let connection = try SQLConnection(path: file.temporaryPath ?? path, name: path)
+    var file = try AtomicFile(path, replacing: false)
+    let export = try SQLExport(in: workFolder(hasStore: opened.remote == nil), for: path)
     for table in SQLTable.all(in: reading.specification) {
-      try table.create(in: connection)
-      try table.fill(in: connection, from: TwoEndedScan(opened: opened, reading: reading), OutputOptions.parse([]))
+      try export.add(table, from: TwoEndedScan(opened: opened, reading: reading))
     }
+    try export.copy(to: file.output)
+    try file.finishWriting()
     guard access(path, F_OK) != 0 else { throw ToolError(.refused, "another program has created \(path) meanwhile") }
     try file.commit()
     opened.end()
+  }
+
+  /// The folder that a backup would use for its temporary copy. The size of the store stands in for that of the export.
+  private func workFolder(hasStore: Bool) throws -> String {
+    let store = hasStore ? try location.resolve().path : nil
+    let size = store.map(BackupWriter.copySize(ofStoreIn:)) ?? 0
+    return WorkPlace(store: store, target: FilePlace.folder(of: path)).folder(for: size)
   }
 }

@@ -54,20 +54,22 @@ struct SQLCommand: ParsableCommand {
       let field = RequestField(name: column.name, cell: .text)
       return column.source.map(field.spelled) ?? field
     }
+    var check = try query.timeCheck()
     // Most errors come with the first row, and should leave no header behind.
-    var hasRow = try query.statement.step()
+    var next = try query.statement.nextRow()
     let table = try csv ? TableWriter(fields, isExact: isExact) : nil
     let writer = RecordWriter(columns: columns.map(\.name), options)
-    while hasRow {
+    while let values = next {
+      check.note(values)
       var row = JSONObject()
-      for (place, column) in columns.enumerated() {
-        let value = query.statement.value(at: Int32(place))
+      for (column, value) in zip(columns, values) {
         row[column.name] = restored(value, column.type, column.source?.spellings[column.name])
       }
       try table?.write(.object(row)) ?? writer.write(row: .object(row))
-      hasRow = try query.statement.step()
+      next = try query.statement.nextRow()
     }
     try writer.end()
+    check.warn()
   }
 
   /// Gives back what SQLite has no type for.

@@ -25,8 +25,8 @@ struct TwoEndedScan {
   /// Reading this many portions takes about as long as opening the view.
   private static let portionsAlone = 4
 
-  /// - Parameter body: runs on either thread, one call at a time.
-  func forEach(in entry: SpecificationEntry, _ body: @escaping (Value) throws -> Void) throws {
+  /// - Parameter body: runs on either thread, one call at a time. It gets a record, and whether that was read from the end.
+  func forEach(in entry: SpecificationEntry, _ body: @escaping (Value, Bool) throws -> Void) throws {
     let progress = Monitor(Progress())
     var (second, count) = (Pipeline<Void>?.none, 0)
     try read(entry, fromEnd: false, progress, body) {
@@ -46,7 +46,7 @@ struct TwoEndedScan {
   }
 
   private func read(
-    _ entry: SpecificationEntry, fromEnd: Bool, _ progress: Monitor<Progress>, _ body: (Value) throws -> Void,
+    _ entry: SpecificationEntry, fromEnd: Bool, _ progress: Monitor<Progress>, _ body: (Value, Bool) throws -> Void,
     afterPortion: () throws -> Void
   ) throws {
     // An error ends the other thread, too.
@@ -66,7 +66,7 @@ struct TwoEndedScan {
         let reached = progress.last[1 - side].map { record in key.map { $0.value(in: record) } }
         for record in portion {
           if let reached, zip(key, reached).allSatisfy({ $0.value(in: record) == $1 }) { return true }
-          try body(record)
+          try body(record, fromEnd)
         }
         (progress.last[side], progress.isDone) = (portion.last, portion.isEmpty)
         return portion.isEmpty

@@ -9,7 +9,9 @@ struct SQLQuery {
   let statement: SQLStatement
   /// The tables that the statement names.
   let tables: [SQLTable]
+  private let text: String
   private let connection: SQLConnection
+  private let collation: TimeCollation
   private let authorizer: SQLAuthorizer
   /// Whether it may join by USING or NATURAL. An authorizer hears nothing of the tables and columns that those compare.
   private let joinsByName: Bool
@@ -19,9 +21,10 @@ struct SQLQuery {
 
   init(_ text: String, over all: [SQLTable]) throws {
     connection = try SQLConnection(path: "", name: "the temporary file of SQLite, in TMPDIR or /var/tmp")
+    self.text = text
+    collation = try TimeCollation(connection)
     authorizer = SQLAuthorizer(connection)
-    let words = SQLNames.folded(text).split { !(97...122 ~= $0) }
-    joinsByName = words.contains { $0.elementsEqual("using".utf8) || $0.elementsEqual("natural".utf8) }
+    joinsByName = SQLToken.all(in: text).contains { $0.kind == .word("using") || $0.kind == .word("natural") }
     let named = try Self.createTables(of: text, among: all, in: connection)
     // The others are there for `sqlite_schema`. One that SQLite cannot hold need not stop this statement.
     for table in all where !named.contains(where: { $0.entry.name == table.entry.name }) {
@@ -42,10 +45,22 @@ struct SQLQuery {
   /// Copies what the statement reads.
   func fill(from scan: TwoEndedScan, _ options: OutputOptions) throws {
     for table in tables {
-      try table.fill(in: connection, from: scan, options) {
-        joinsByName || authorizer.columns.contains([table.name, $0.name])
-      }
+      try table.fill(in: connection, from: scan, options) { reads($0, of: table) }
     }
+    try JoinIndexes.create(for: text, reading: readColumns, in: connection)
+  }
+
+  /// A check of the answer, for use after ``fill(from:_:)``.
+  func timeCheck() throws -> TimeCheck {
+    try TimeCheck(text, columns: readColumns.map(\.column), collation, connection)
+  }
+
+  private var readColumns: [(table: SQLTable, column: SQLTable.Column)] {
+    tables.flatMap { table in table.columns.filter { reads($0, of: table) }.map { (table, $0) } }
+  }
+
+  private func reads(_ column: SQLTable.Column, of table: SQLTable) -> Bool {
+    joinsByName || authorizer.columns.contains([table.name, column.name])
   }
 
   /// Creates each table that SQLite misses, and returns them.

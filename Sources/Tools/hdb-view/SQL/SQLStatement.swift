@@ -66,8 +66,11 @@ final class SQLStatement {
     }
   }
 
+  /// Steps to the next row, and returns its values; nil after the last row.
+  func nextRow() throws -> [JSON]? { try step() ? (0..<sqlite3_column_count(handle)).map(value) : nil }
+
   /// Bytes are in hex. JSON has no infinity, so that is a text, as `sqlite3` prints it.
-  func value(at place: Int32) -> JSON {
+  private func value(at place: Int32) -> JSON {
     let type = sqlite3_column_type(handle, place)
     switch type {
     case SQLITE_NULL: return .null

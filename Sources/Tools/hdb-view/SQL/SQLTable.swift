@@ -38,18 +38,22 @@ struct SQLTable {
   }
 
   /// The columns of the primary key; none if a part of it lies inside a nested object.
-  private var key: [Column] {
+  var key: [Column] {
     let found = entry.key.compactMap { field in columns.first { field.path?.isExactly($0.member) == true } }
     return found.count == entry.key.count ? found : []
   }
 
-  /// SQLite keeps the rows in the order of their key, however they arrive. So even a sum of floats is always the same.
-  func create(in connection: SQLConnection) throws {
-    var parts = columns.map { SQLNames.quoted($0.name) + ($0.type == .any ? "" : " \($0.type.rawValue)") }
+  /// The table has row ids, since SQLite makes no automatic index for a join with a table `WITHOUT ROWID`.
+  ///
+  /// - Parameter collatesTimes: whether columns of dates get the ``TimeCollation``, which the connection must have.
+  func create(in connection: SQLConnection, collatesTimes: Bool = true) throws {
+    var parts = columns.map { column in
+      let type = column.type == .any ? "" : " \(column.type.rawValue)"
+      return SQLNames.quoted(column.name) + type + (column.type == .date && collatesTimes ? TimeCollation.clause : "")
+    }
     if !key.isEmpty { parts.append("PRIMARY KEY (\(SQLNames.list(key.map(\.name))))") }
-    let kind = key.isEmpty || key.map(\.type) == [.integer] ? "" : " WITHOUT ROWID"
     do {
-      try connection.execute("CREATE TABLE \(SQLNames.quoted(name)) (\(parts.joined(separator: ", ")))\(kind)")
+      try connection.execute("CREATE TABLE \(SQLNames.quoted(name)) (\(parts.joined(separator: ", ")))")
     } catch let error as ToolError where error.status == .usage {
       throw ToolError(.incompatible, "SQLite cannot hold \(entry.name): \(error.message)")
     }
@@ -64,15 +68,16 @@ struct SQLTable {
   ) throws {
     let keyNames = key.map(\.name)
     let filled = columns.filter { keyNames.isEmpty || keyNames.contains($0.name) || isNeeded($0) }
-    let (names, places) = (SQLNames.list(filled.map(\.name)), filled.map { _ in "?" }.joined(separator: ", "))
-    let insert = try SQLStatement("INSERT INTO \(SQLNames.quoted(name)) (\(names)) VALUES (\(places))", connection)
     var (scan, options) = (scan, options)
     if keyNames.isEmpty { scan.reopen = nil }
     // Nested dates are text, too.
     options.json = false
     let types = scan.reading.specification.types
     try connection.execute("BEGIN")
-    try scan.forEach(in: entry) { record in
+    let inserter = try RowInserter(
+      into: name, filled.map(\.name), hasIntegerKey: key.map(\.type) == [.integer], connection)
+    try scan.forEach(in: entry) { record, isFromEnd in
+      let insert = isFromEnd ? inserter.fromEnd : inserter.fromStart
       for (index, column) in filled.enumerated() {
         let (value, place) = (record[column.member], Int32(index + 1))
         switch value {
@@ -80,7 +85,7 @@ struct SQLTable {
         case _ where column.type == .json:
           let json = column.field.map { types.json(value, $0, options) } ?? JSON(value)
           try insert.bind(json.double == nil ? .string(json.text()) : json, at: place)
-        case .date(let time): try insert.bind(Self.date(time), at: place)
+        case .date(let time): try insert.bind(.string(SQLTime.text(time)), at: place)
         case .bytes(let bytes) where column.type != .text: try insert.bind(bytes, at: place)
         case .bytes: try insert.bind(value.fixed32.map { .string(options.text($0)) } ?? JSON(value), at: place)
         case .bigint(let number): try insert.bind(Int64("\(number)").map { .integer($0) } ?? JSON(value), at: place)
@@ -89,13 +94,7 @@ struct SQLTable {
       }
       try insert.step()
     }
+    try inserter.finish()
     try connection.execute("COMMIT")
-  }
-
-  /// The form of ``SQLType/date``; milliseconds outside the years that SQLite knows.
-  private static func date(_ time: Int64) -> JSON {
-    guard let text = DateText.text(time) else { return .integer(time) }
-    guard text.utf8.last == UInt8(ascii: "Z") else { return .string(text) }
-    return .string(String(decoding: text.utf8.dropLast().map { $0 == UInt8(ascii: "T") ? 0x20 : $0 }, as: UTF8.self))
   }
 }

@@ -9,8 +9,7 @@ enum SQLType: String {
   case blob = "BLOB"
   /// 1 or 0.
   case boolean = "BOOLEAN"
-  /// `2012-01-31`, `2012-01-31 08:00:00` or `2012-01-31 08:00:00.250`, in UTC: these sort as their times do, and SQLite's
-  /// functions read them. Without `TEXT`, the bound in `day < '2013'` would become a number.
+  /// An ``SQLTime``. Without `TEXT`, the bound in `day < '2013'` would become a number.
   case date = "DATE TEXT"
   /// A number, or else the text of JSON.
   case json = "JSON"

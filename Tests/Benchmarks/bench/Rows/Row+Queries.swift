@@ -31,19 +31,31 @@ extension Row {
       let (sorted, plain) = (try peak(["scan", "--sort", "wind", "-n", "10"]), try peak(["scan"]))
       return Pair(ours: { sorted }, limit: { plain })
     },
-    groupedSum("query-sql", title: "hdb-view sql, a grouped sum over 1M rows", unit: .milliseconds, aim: .share(0.5)),
-    groupedSum("query-sql-memory", title: "the memory of that", unit: .megabytes, aim: .figure(200)),
+    sql("query-sql", title: "hdb-view sql, a grouped sum over 1M rows", groupedSum, tables: Table.rows),
+    sql(
+      "query-sql-memory", title: "the memory of that", unit: .megabytes, aim: .figure(200), groupedSum,
+      tables: Table.rows),
+    sql("query-sql-join", title: "hdb-view sql, a join of 100,000 rows each on text", textJoin, tables: Shop.tables),
   ]
 
-  private static func groupedSum(_ name: String, title: String, unit: Unit, aim: Aim) -> Row {
+  private static let groupedSum = "select station, sum(wind) as wind from row group by 1"
+  private static let textJoin = """
+    select town, count(*) as idle from customers c left join orders o on o.email = c.email \
+    where o.number is null group by 1
+    """
+
+  private static func sql(
+    _ name: String, title: String, unit: Unit = .milliseconds, aim: Aim = .share(0.5), _ statement: String,
+    tables: @escaping @Sendable (Workspace) throws -> LoadedTables
+  ) -> Row {
     Row(name: name, title: title, unit: unit, aim: aim, limit: "sqlite3 imports them from CSV, and answers") {
       workspace in
-      let (store, file) = (try Table.store(workspace, Table.large), try Table.csv(workspace))
+      let (store, files) = try tables(workspace)
+      let imports = files.map { ".import --csv '\($0.value)' \($0.key)" }
       let (ours, theirs) = (workspace.fresh("sums"), workspace.fresh("sums"))
       func run(_ words: [String], output: String) throws -> Sample {
         let start = now()
-        let program = try Program(
-          "/usr/bin/env", words + ["select station, sum(wind) as wind from row group by 1"], output: output)
+        let program = try Program("/usr/bin/env", words + [statement], output: output)
         let peak = program.peakMegabytes()
         guard program.wait() == 0 else { throw BenchError("\(words[0]) failed") }
         return .quantity(unit == .megabytes ? peak : (now() - start) * 1e3)
@@ -51,10 +63,10 @@ extension Row {
       let pair = Pair(
         ours: { try run([workspace.tools + "/hdb-view", "sql", "--store", store, "--csv"], output: ours) },
         limit: {
-          try run(["sqlite3", "-header", "-separator", ",", ":memory:", ".import --csv '\(file)' row"], output: theirs)
+          try run(["sqlite3", "-header", "-separator", ",", ":memory:"] + imports, output: theirs)
         })
       _ = try (pair.ours(), pair.limit())
-      guard try readText(ours) == readText(theirs) else { throw BenchError("sqlite3 has other sums") }
+      guard try readText(ours) == readText(theirs) else { throw BenchError("sqlite3 has another answer") }
       return pair
     }
   }
@@ -74,6 +86,40 @@ extension Row {
         ours: { try repeated(for: workspace.budget, step: Table.large) { keep(try node.count(condition)) } },
         limit: { try repeated(for: workspace.budget, step: Table.large) { keep(try baseline()) } })
     }
+  }
+}
+
+/// A store, and for each of its tables a CSV file with the same rows.
+private typealias LoadedTables = (store: String, files: [String: String])
+
+/// Customers and their orders, both with texts as keys. Half of the customers have two orders, and the others none.
+private enum Shop {
+  private static let count = 100_000
+  private static let description = """
+    {"namespace": "t", "types": [
+      {"name": "customers", "fields": [{"name": "email", "type": "string", "required": true}, {"name": "town", "type": "string"}]},
+      {"name": "orders", "fields": [{"name": "number", "type": "string", "required": true}, {"name": "email", "type": "string"}]}],
+     "collections": [{"name": "customers", "schema": "@t/customers", "key": ["email"]},
+      {"name": "orders", "schema": "@t/orders", "key": ["number"]}]}
+    """
+
+  static func tables(_ workspace: Workspace) throws -> LoadedTables {
+    let tables = [
+      (name: "customers", fields: ["email", "town"], rows: (0..<count).map { ["c\($0)@example.org", "t\($0 % 49)"] }),
+      (
+        name: "orders", fields: ["number", "email"],
+        rows: (0..<count).map { ["A-\($0)", "c\($0 / 2 * 2)@example.org"] }
+      ),
+    ]
+    var files: [String: String] = [:]
+    var puts: [String] = []
+    for table in tables {
+      let path = workspace.fresh("rows.csv")
+      try Table.write(([table.fields] + table.rows).map { $0.joined(separator: ",") }, to: path)
+      files[table.name] = path
+      puts += table.rows.map { row in Table.put(table.name, table.fields, row.map { "\"\($0)\"" }) }
+    }
+    return (try Table.load(workspace, description, count: puts.count) { puts[$0] }, files)
   }
 }
 
@@ -107,14 +153,26 @@ private enum Table {
 
   static func store(_ workspace: Workspace, _ count: Int) throws -> String {
     if let store = stores[count] { return store }
+    let store = try load(workspace, description, count: count) { put("row", names, cells($0)) }
+    stores[count] = store
+    return store
+  }
+
+  /// The change that puts a record with these values, which are in JSON.
+  static func put(_ collection: String, _ names: [String], _ values: [String]) -> String {
+    let members = zip(names, values).map { "\"\($0)\":\($1)" }.joined(separator: ",")
+    return "{\"put\":\"\(collection)\",\"record\":{\(members)}}"
+  }
+
+  /// A new store with so many changes, written in transactions of 1,000.
+  static func load(
+    _ workspace: Workspace, _ description: String, count: Int, change: @escaping (Int) -> String
+  ) throws -> String {
     let (store, schema, lines) = (workspace.fresh("store"), workspace.fresh("schema"), workspace.fresh("rows"))
     try write([description], to: schema)
     try write(
       stride(from: 0, to: count, by: 1_000).lazy.map { first in
-        let changes = (first..<first + 1_000).map { id in
-          "{\"put\":\"row\",\"record\":{\(zip(names, cells(id)).map { "\"\($0)\":\($1)" }.joined(separator: ","))}}"
-        }
-        return "{\"changes\":[\(changes.joined(separator: ","))]}"
+        "{\"changes\":[\((first..<first + 1_000).map(change).joined(separator: ","))]}"
       }, to: lines)
     guard try Program(workspace.tools + "/registry-admin", ["init", "--store", store, "--schema", schema]).wait() == 0
     else { throw BenchError("init failed") }
@@ -124,7 +182,6 @@ private enum Table {
       try Program(workspace.tools + "/rpc-call", words, input: lines).wait()
     }
     guard status == 0 else { throw BenchError("the load failed") }
-    stores[count] = store
     return store
   }
 
@@ -140,10 +197,10 @@ private enum Table {
     return (server, String(try readText(log).split(whereSeparator: \.isWhitespace).first { $0.contains("@") } ?? ""))
   }
 
-  static func csv(_ workspace: Workspace) throws -> String {
+  static func rows(_ workspace: Workspace) throws -> LoadedTables {
     let path = workspace.fresh("rows.csv")
     try write((-1..<large).lazy.map { ($0 < 0 ? names : cells($0)).joined(separator: ",") }, to: path)
-    return path
+    return (try store(workspace, large), ["row": path])
   }
 
   static func database(_ workspace: Workspace) throws -> RawDatabase {
@@ -158,7 +215,7 @@ private enum Table {
     return database
   }
 
-  private static func write(_ lines: some Sequence<String>, to path: String) throws {
+  static func write(_ lines: some Sequence<String>, to path: String) throws {
     guard let file = fopen(path, "w") else { throw BenchError("cannot write \(path)") }
     defer { fclose(file) }
     for line in lines { fputs(line + "\n", file) }

@@ -1,10 +1,10 @@
 import Glibc
 
-enum FilePlace {
+package enum FilePlace {
   /// The limit that Linux has, too.
   private static let maximumLinkCount = 40
 
-  static func folder(of path: String) -> String {
+  package static func folder(of path: String) -> String {
     guard let end = path.lastIndex(of: "/") else { return "." }
     return end == path.startIndex ? "/" : String(path[..<end])
   }
