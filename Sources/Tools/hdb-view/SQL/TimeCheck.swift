@@ -43,12 +43,14 @@ struct TimeCheck {
 
   /// Call this after the last row.
   func warn() {
+    // The twin comes first, since only its run shows the collation the bounds of expressions.
+    let isMisled = twinDisagrees()
     if let text = collation.unreadable {
       Messages.warning(
         "a date was compared with \(JSON.string(String(text.prefix(100))).text()) as text: that is no time")
       Messages.hint("write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or use datetime()")
     }
-    if twinDisagrees() {
+    if isMisled {
       Messages.warning("an expression has compared times as text; compared as times, they give another answer")
       Messages.hint(
         "put `collate time` after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")

@@ -9,13 +9,20 @@ final class TimeCollation {
   /// Put after a column's type or after an expression, this selects the collation.
   static let clause = " COLLATE time"
 
-  /// The first text that was compared although it only looks like a time, such as `01/29/2023`.
+  /// The first text that was compared with a time although it only looks like a time, such as `01/29/2023`.
   private(set) var unreadable: String?
   /// Whether a comparison has had another result than that of the bytes.
   var hasDifferedFromBytes = false
   /// A bound is compared with every row, but parsed once.
-  private var keys: [[UInt8]: [UInt8]] = [:]
-  private static let keyLimit = 10_000
+  private var readings: [[UInt8]: Reading] = [:]
+  private static let readingLimit = 10_000
+
+  private struct Reading {
+    let sortKey: [UInt8]
+    var isTime = true
+    /// The text, if it only looks like a time.
+    var unreadable: String?
+  }
 
   /// Adds the collation to a connection, which keeps it alive.
   init(_ connection: SQLConnection) throws {
@@ -36,24 +43,31 @@ final class TimeCollation {
       if order == 0, first.count != second.count { hasDifferedFromBytes = true }
       return order
     }
-    let order = Self.order(key(first), key(second))
+    let left = reading(first)
+    let right = reading(second)
+    if unreadable == nil, left.isTime || right.isTime { unreadable = left.unreadable ?? right.unreadable }
+    let order = Self.order(left.sortKey, right.sortKey)
     if !hasDifferedFromBytes { hasDifferedFromBytes = order != Self.order(first, second) }
     return order
   }
 
-  private func key(_ text: UnsafeRawBufferPointer) -> [UInt8] {
-    if SQLTime.isPlain(text) { return SQLTime.sortKey(plain: text) }
+  private func reading(_ text: UnsafeRawBufferPointer) -> Reading {
+    if SQLTime.isPlain(text) { return Reading(sortKey: SQLTime.sortKey(plain: text)) }
     let bytes = Array(text)
-    if let key = keys[bytes] { return key }
-    let string = String(decoding: bytes, as: UTF8.self)
-    let time = SQLTime.time(string)
+    if let known = readings[bytes] { return known }
+    if readings.count == Self.readingLimit { readings.removeAll() }
+    let reading = Self.parse(text)
+    readings[bytes] = reading
+    return reading
+  }
+
+  private static func parse(_ text: UnsafeRawBufferPointer) -> Reading {
+    let string = String(decoding: text, as: UTF8.self)
+    if let time = SQLTime.time(string) { return Reading(sortKey: SQLTime.sortKey(time)) }
     // A word is rather a label, as for the row of totals in a UNION.
-    let looksLikeTime = string == "now" || bytes.contains { UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 }
-    if time == nil, looksLikeTime, !SQLTime.beginsPlainTime(text), unreadable == nil { unreadable = string }
-    let key = time.map(SQLTime.sortKey) ?? bytes
-    if keys.count == Self.keyLimit { keys.removeAll() }
-    keys[bytes] = key
-    return key
+    let looksLikeTime = string == "now" || text.contains { UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 }
+    let isUnreadable = looksLikeTime && !SQLTime.beginsPlainTime(text)
+    return Reading(sortKey: Array(text), isTime: false, unreadable: isUnreadable ? string : nil)
   }
 
   private static func order(_ first: some Sequence<UInt8>, _ second: some Sequence<UInt8>) -> Int32 {
