@@ -56,13 +56,15 @@ struct SchemaDropCommand: AuditedCommand {
   func perform() throws {
     try SchemaJob.explainingMissingBlocks {
       let (job, store) = (try SchemaJob(options), try location.openNode(isReadOnly: isDryRun))
-      try location.catchUp(LiveStatus.ask(directory: job.directory).status)
+      let live = LiveStatus.listen(directory: job.directory)
+      try location.catchUp(live)
       let node = try RegistryNode.existing(in: store)
       // Reading a large collection takes long, so the node can write meanwhile. The members check again.
       var plan = try store.read {
         try node.base.refresh()
         return try self.plan(at: node)
       }
+      if plan.change.operation != nil { try store.read { try warnOfSilentMembers(at: node, live, plan) } }
       guard !isDryRun else { return try report(plan, steps: 0, lastLength: nil) }
       if let operation = plan.change.operation {
         try confirmation.ask("delete \(plan.text) on all nodes")
@@ -108,6 +110,20 @@ struct SchemaDropCommand: AuditedCommand {
     let count = try node.recordCounts().first { $0.collection.id == found.id }?.count
     return Plan(
       change: change, collection: found, recordCount: try count ?? node.records.database().count(found.fullName))
+  }
+
+  /// A site that is cut off goes on taking writes, which neither an export nor the drop's condition has seen.
+  private func warnOfSilentMembers(at node: RegistryNode, _ live: LiveStatus?, _ plan: Plan) throws {
+    let nodes = try KnownNodes(node, live)
+    let silent = try node.members().filter { !$0.member.isRemoved }.map(\.key).filter {
+      nodes.presence($0) == .silent || nodes.presence($0) == .checking
+    }
+    for key in silent {
+      Messages.warning(
+        "\(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
+          + "the writes to \(plan.name) that it has not sent yet will be refused")
+    }
+    if !silent.isEmpty { Messages.hint("once it is back, `ab-linearize conflicts` lists such writes") }
   }
 
   private func state(at text: String, _ node: RegistryNode) throws -> DatabaseView {

@@ -217,6 +217,24 @@ import Transport
     await first.stop()
   }
 
+  @Test(arguments: [false, true]) func aLoneNodeTellsOfTheRefusalThatItExpects(isClient: Bool) async throws {
+    let first = try await start()
+    let second = try await start("b", join: first.invite())
+    for _ in 1...2 { try await second.collection("item", of: Item.self).put(full, wait: .signed) }
+    let items = try await door(first, isClient: isClient).collection("item", of: Item.self)
+    #expect(try await items.reading(.fresh).get(["id": 1])?.count == 3)
+    await second.stop()
+    let refusals = Atomic(0)
+    for (amount, expected) in [(2, 0), (400, 1)] {
+      let sales = items.once("sale", onReplay: {}, onExpectedRefusal: { refusals.add(1, ordering: .relaxed) })
+      let ticket = try await sales.patch(["id": 1], add: ["count": -Double(amount)], if: [.gte("count", amount)])
+      #expect(ticket.object?.keys == ["writer", "length"])
+      #expect(refusals.load(ordering: .relaxed) == expected)
+    }
+    #expect(try await items.get(["id": 1])?.count == 1)
+    await first.stop()
+  }
+
   @Test func datesOfEarlierProgramsStayWhereAFieldTookThem() async throws {
     struct Timed: Codable, Equatable { var size: Date }
     struct Holder: Codable, Equatable { var id: UInt = 1, owner = "", big = 0, count: Date, parts: [Timed] }

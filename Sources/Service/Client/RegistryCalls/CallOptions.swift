@@ -2,7 +2,7 @@ import ByteCoding
 package import Definitions
 
 /// The options of a call, sent as a prefix of its method:
-/// `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/]METHOD`. A resolved key has `id` in place of `key`.
+/// `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/][expect/]METHOD`. A resolved key has `id` in place of `key`.
 ///
 /// They are part of the method's name so that a node that does not know them refuses the call.
 package struct CallOptions: Sendable, Hashable {
@@ -13,6 +13,10 @@ package struct CallOptions: Sendable, Hashable {
   /// The id of an idempotent write. If ``key`` is set too, this is the id by which release 0.2.0 knows the write.
   package var id: WriteID?
   package var key: WriteKey?
+  /// Whether the caller understands an ``Expectation`` in place of a plain ticket.
+  package var asksForExpectation = false
+
+  private static let expectTerm = "expect/"
 
   package init(_ consistency: Consistency = .local, id: WriteID? = nil, key: WriteKey? = nil) {
     (self.consistency, self.id, self.key) = (consistency, id, key)
@@ -41,6 +45,8 @@ package struct CallOptions: Sendable, Hashable {
     key = take("key").map { WriteKey(hash: $0.bytes, number: $0.number) }
     key = key ?? take("id").map { WriteKey(resolved: WriteID(series: $0.bytes, number: $0.number)) }
     method = parts.joined(separator: "/")
+    asksForExpectation = method.hasPrefix(Self.expectTerm)
+    if asksForExpectation { method.removeFirst(Self.expectTerm.count) }
   }
 
   /// Parses the options that a node has not understood from its "unknown method" message, which quotes them.
@@ -53,6 +59,7 @@ package struct CallOptions: Sendable, Hashable {
     guard self != CallOptions() else { return name }
     let once = id.map { "once/\(Hex.encode($0.series))/\($0.number)/" } ?? ""
     let keyed = key.map { "\($0.isResolved ? "id" : "key")/\(Hex.encode($0.hash))/\($0.number)/" } ?? ""
-    return (consistency == .local ? "" : "\(consistency)/") + once + keyed + name
+    let expect = asksForExpectation ? Self.expectTerm : ""
+    return (consistency == .local ? "" : "\(consistency)/") + once + keyed + expect + name
   }
 }

@@ -7,6 +7,8 @@ package struct ClientOptions: Sendable {
   package var consistency = Consistency.local
   /// The idempotency key for writes, and the callback for a replayed outcome.
   package var once: (key: String, onReplay: @Sendable () -> Void)?
+  /// Called for a stored write that the node expects to be refused.
+  package var onExpectedRefusal: (@Sendable () -> Void)?
   /// The write's id under the idempotency key, computed in advance if the caller adds stored values to the request.
   package var resolvedID: WriteID?
 
@@ -14,10 +16,13 @@ package struct ClientOptions: Sendable {
 
   /// Makes a call with these options. A method name that already has options is sent unchanged.
   ///
-  /// - Parameter send: makes the call, given the method name with its options.
+  /// - Parameters:
+  ///   - asksForExpectation: whether `send` can take an ``Expectation`` for a reply.
+  ///   - send: makes the call, given the method name with its options.
   /// - Returns: nil for the repeat of a write.
   package func call<Reply>(
-    _ name: String, _ request: @autoclosure () -> [UInt8], waits: Bool = false, isReplay: (Reply) -> Bool,
+    _ name: String, _ request: @autoclosure () -> [UInt8], waits: Bool = false, asksForExpectation: Bool = false,
+    isReplay: (Reply) -> Bool,
     send: (String) async throws(RPCError) -> Reply
   ) async throws(RPCError) -> Reply? {
     guard !name.contains("/") else { return try await send(name) }
@@ -26,6 +31,7 @@ package struct ClientOptions: Sendable {
     guard let (key, onReplay) = once else { return try await send(options.method(name)) }
     (options.id, options.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
     if let resolvedID { options.key = WriteKey(resolved: resolvedID) }
+    options.asksForExpectation = asksForExpectation
     do {
       let reply = try await send(options.method(name))
       guard isReplay(reply) else { return reply }
@@ -33,7 +39,12 @@ package struct ClientOptions: Sendable {
       return nil
     } catch {
       if error.cause?.context == CallOptions.replayedContext { onReplay() }
-      guard error.code == .unknownMethod, CallOptions(leftIn: error.message).key != nil else { throw error }
+      guard error.code == .unknownMethod else { throw error }
+      let unknown = CallOptions(leftIn: error.message)
+      if asksForExpectation, unknown.asksForExpectation {
+        return try await call(name, request(), waits: waits, isReplay: isReplay, send: send)
+      }
+      guard unknown.key != nil else { throw error }
       options.key = nil
       return try await send(options.method(name))
     }
@@ -48,7 +59,13 @@ package struct ClientOptions: Sendable {
       return decision?.isReplay == true
     }
     // Each process lists a dictionary in another order, and must still come to the same id.
-    let reply = try await call(name, request.sortedByName.utf8(), waits: waits, isReplay: isReplay, send: send)
+    let reply = try await call(
+      name, request.sortedByName.utf8(), waits: waits, asksForExpectation: onExpectedRefusal != nil && !waits,
+      isReplay: isReplay, send: send)
+    if let onExpectedRefusal, let expectation = reply.flatMap({ Expectation($0) }) {
+      if expectation.isRefused { onExpectedRefusal() }
+      return expectation.ticket.json
+    }
     return reply ?? decision?.shown ?? .null
   }
 }

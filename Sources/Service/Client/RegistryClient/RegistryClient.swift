@@ -83,6 +83,16 @@ public struct RegistryClient: Sendable {
     return client
   }
 
+  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
+  /// decides. `onExpectedRefusal` is called before such a write returns.
+  public func once(
+    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
+  ) -> RegistryClient {
+    var client = once(key, onReplay: onReplay)
+    client.options.onExpectedRefusal = onExpectedRefusal
+    return client
+  }
+
   /// Adds an entry, or replaces the one with its name.
   public func put(_ entry: Entry) async throws(RPCError) { _ = try await send("put-entry", entry.encoded()) }
 

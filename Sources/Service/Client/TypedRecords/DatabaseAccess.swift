@@ -102,4 +102,15 @@ extension DatabaseAccess {
     access.options.once = (key, onReplay)
     return access
   }
+
+  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
+  /// decides. `onExpectedRefusal` is called before such a write returns.
+  public func once(
+    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
+  ) -> some DatabaseAccess {
+    var access = ConfiguredAccess(self)
+    access.options.once = (key, onReplay)
+    access.options.onExpectedRefusal = onExpectedRefusal
+    return access
+  }
 }

@@ -24,6 +24,14 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     Records(database.once(key, onReplay: onReplay), name)
   }
 
+  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
+  /// decides. `onExpectedRefusal` is called before such a write returns.
+  public func once(
+    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
+  ) -> Records {
+    Records(database.once(key, onReplay: onReplay, onExpectedRefusal: onExpectedRefusal), name)
+  }
+
   func withShape<R>(_ wait: WriteWait = .stored, _ body: (Shape) throws -> R) async throws -> R {
     try await database.withDefinition(wait) { try body(Shape(collection: name, in: $0)) }
   }

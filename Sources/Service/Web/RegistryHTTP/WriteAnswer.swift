@@ -27,7 +27,12 @@ struct WriteAnswer {
           if state.isReplay { response.fields["Idempotent-Replayed"] = "true" }
           return .answer(response)
         }
-        if let ticket = state.undecided { return .answer(Self.accepted(ticket)) }
+        if let ticket = state.undecided {
+          var response = Self.accepted(ticket)
+          // Not in the body, which clients pass on as a ticket, also to nodes that refuse a further member.
+          if state.expectsRefusal { response.fields["Expected-Outcome"] = "refused" }
+          return .answer(response)
+        }
         if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
         let (reply, response) = (try result.refusing(), try held())
         if let decision = Decision(reply) { return marked(try decision.reply.flatMap(replied) ?? response) }

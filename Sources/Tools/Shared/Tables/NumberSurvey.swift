@@ -36,6 +36,9 @@ struct NumberSurvey {
   /// Two cells that are more likely versions than numbers.
   var versions: (String, String)? { hasHundredths ? nil : twins ?? successors }
 
+  /// Whether further cells can still change ``twins`` or ``versions``.
+  var mayHaveVersions: Bool { byValue != nil }
+
   /// Whether it has cells like 950 and 12.000. A program that pads fractions would have written 950.000.
   var isPaddedUnevenly: Bool { hasPaddedFraction && hasBareDigits }
 
@@ -102,7 +105,7 @@ struct NumberSurvey {
     return value
   }
 
-  private static func isRounded(_ reading: NumberCell.Reading, to value: Double) -> Bool {
+  static func isRounded(_ reading: NumberCell.Reading, to value: Double) -> Bool {
     guard reading.text.count > 17 || value == 0 else { return false }
     let digits: [UInt8] = reading.text.prefix { $0 | 32 != UInt8(ascii: "e") }.filter(\.isDigit)
     guard let first = digits.firstIndex(where: { $0 != 48 }), let last = digits.lastIndex(where: { $0 != 48 }) else {

@@ -12,6 +12,12 @@ extension RequestField {
       "is a number, so keys like \(text) and \(number) name one record; \(advice) apart"
     }
     if hasZeros { return isInKey ? sameKey("007", 7) : "has zeros in front, which a number does not keep; \(advice)" }
+    if !isWhole, cell.utf8.count > 17, let number = value.double,
+      let reading = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? [])?.reading(spelling?.number ?? .point),
+      NumberSurvey.isRounded(reading, to: number)
+    {
+      return "has more digits than a number keeps; \(advice)"
+    }
     guard isInKey, isWhole, !cell.utf8.allSatisfy(\.isDigit), value.integer != nil,
       let parts = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? []),
       let reading = parts.reading(spelling?.number ?? (cell.contains(",") ? .comma : .point))

@@ -54,6 +54,9 @@ package struct RequestReader: ~Copyable {
     return source.warning.map { [$0] + warnings } ?? warnings
   }
 
+  /// What the user should know before the rows of a table become records. Ask after the last item.
+  package var finalWarnings: [String] { if case .table(let table) = form { table.doubts.warnings } else { [] } }
+
   /// The members that have a column; nil unless it reads a table.
   package var header: [RequestField]? { if case .table(let table) = form { table.named } else { nil } }
 

@@ -26,6 +26,7 @@ final class TableReader {
   private let width: Int
   /// What the user should know about the header.
   private(set) var warnings: [String] = []
+  private(set) var doubts: TableDoubts
   private var hasToldOfQuote = false
 
   /// Creates a reader for a table whose header begins with a line; nil when that does not name all required members.
@@ -70,6 +71,7 @@ final class TableReader {
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)
+    doubts = TableDoubts(found)
     takesEmptyRows = !fields.contains(where: \.isRequired)
     remarks = best.columns.enumerated().map { place, column in
       column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
@@ -128,6 +130,7 @@ final class TableReader {
         try check(row, lines, mayBeShort: source.dialect.hasShortRows)
         var said = skipped + zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
         let request = try request(row, &said)
+        doubts.add(row.cells, line: first.number)
         if !hasToldOfQuote, let last = others.last, resembleRows(others) {
           hasToldOfQuote = true
           said.append(

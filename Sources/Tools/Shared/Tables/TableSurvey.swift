@@ -30,7 +30,6 @@ package struct TableSurvey {
     var reader = RequestReader(lines, fields: try fields(header?.cells ?? []))
     var keys: Set<Int> = []
     let wantedKey = options.key.map(TableHeader.fieldName)
-    var last = JSON.null
     reader.settle()
     while let item = try reader.next() {
       let record: JSON
@@ -40,7 +39,7 @@ package struct TableSurvey {
       guard let object = record.object else {
         throw ToolError(.usage, "line \(item.line) of \(source): expected an object")
       }
-      (rowCount, last) = (rowCount + 1, record)
+      rowCount += 1
       if rowCount == 1 { firstRecord = record }
       for remark in reader.takeWarnings() + item.remarks where warnings.count < 100 && !warnings.contains(remark) {
         warnings.append(remark)
@@ -63,11 +62,7 @@ package struct TableSurvey {
           .usage, "line \(item.line) of \(source) has the key of an earlier one", hint: "add --key, or leave it out")
       }
     }
-    if let label = header?.cells.first.flatMap({ last[$0]?.string }),
-      ["total", "totals", "grand total"].contains(label.lowercased())
-    {
-      warnings.append("the last row is called \(label), and would become a record; `sed '$d'` leaves it out")
-    }
+    warnings += reader.finalWarnings
     try decide(header)
   }
 

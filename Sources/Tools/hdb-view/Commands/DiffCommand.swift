@@ -21,14 +21,31 @@ struct DiffCommand: ParsableCommand {
   @Flag(name: .customLong("undo"), help: "Print the requests for `rpc-call --batch write` that undo the differences.")
   var undoes = false
 
+  @Option(
+    name: .customLong("load"),
+    help: ArgumentHelp("With --undo, in place of the lengths: only the writes of this load.", valueName: "name"),
+    transform: { text in
+      guard let load = LoadReference(text) else { throw ValidationError("expected the name that rpc-call has printed") }
+      return load
+    })
+  var load: LoadReference?
+
   @Argument(help: "The length before: a number, or signed.")
-  var before: LengthArgument
+  var before: LengthArgument?
 
   @Argument(help: "The length after (default: the current length).")
   var after: LengthArgument?
 
+  func validate() throws {
+    if load == nil, before == nil { throw ValidationError("the length before is missing") }
+    if load != nil, before != nil || !undoes { throw ValidationError("--load needs --undo, and takes no lengths") }
+  }
+
   func run() throws {
-    let opened = try OpenView(location, view, isPast: before.isNumber && after?.isNumber == true)
+    if let load {
+      return try LoadUndo(load: load, opened: OpenView(location, view), location: location).run(collection: collection)
+    }
+    let opened = try OpenView(location, view, isPast: before?.isNumber == true && after?.isNumber == true)
     let state = try opened.current()
     let specification: Specification
     do { specification = try opened.read { try opened.specification(of: state) } } catch let unknown as UnknownSchema {
@@ -43,12 +60,7 @@ struct DiffCommand: ParsableCommand {
     let right = try opened.read { try state.length(after, specification) }
     let dropped = try opened.read { try Self.dropped(named: entry, after: min(left, right), specification, state) }
     if let name = dropped.first?.name.prefix(while: { $0 != "~" }) {
-      let hint = "`hdb-view find \(name) --at \(min(left, right)) --csv` prints the records that it had"
-      guard !undoes else {
-        throw ToolError(
-          .refused, "\(name) was dropped since, so no write brings its records back",
-          hints: [hint] + (entry == nil ? ["--collection undoes the changes of another collection"] : []))
-      }
+      guard !undoes else { throw UndoWriter.refusal(ofDropped: dropped[0], at: min(left, right), isOnly: entry != nil) }
       Messages.warning("\(name) was dropped since, and is called \(dropped[0].name) here")
     }
     let names = entry.map { [$0.name] + dropped.map(\.fullName) }
@@ -86,17 +98,16 @@ struct DiffCommand: ParsableCommand {
     }
   }
 
-  /// In a cluster, the blocks may have the writes of others, too, or only those: lengths shift until they are signed.
+  /// Says whose changes lie between two lengths. They may be those of any caller, and lengths shift until they are signed.
   private func tellWriters(
     of blocks: Range<UInt64>, _ collections: [String]?, _ opened: OpenView, _ state: ViewState,
     _ specification: Specification
   ) throws {
-    guard try opened.read({ try state.writers?.names().count ?? 0 }) > 1, blocks.lowerBound >= state.cut.start else {
-      return
-    }
+    state.warnOfCut(from: blocks.lowerBound)
     var changes = try opened.read {
-      try state.database(specification, at: state.length)
-        .changes(Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)))
+      try state.changes(
+        in: state.database(specification, at: state.length),
+        Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)), withVersions: false)
     }
     var counts: [String: Int] = [:]
     try opened.forEach({ try changes.next().map { try AuthoredChange($0, in: state) } }) { authored in

@@ -147,6 +147,9 @@ final class OpenView {
     return proof
   }
 
+  /// Nil unless the view is that of the store's own node.
+  var node: RegistryNode? { if case .registry(let node) = source { node } else { nil } }
+
   var remote: RemoteView? { if case .peers(let view) = source { view } else { nil } }
 
   /// Runs `body`, and for a while again: as long as peers come and go, or the store's node may be fetching what is missing.

@@ -13,6 +13,8 @@ struct UndoWriter {
   private let versions: [VersionTable]
   private var requests = UndoRequests { try Output.standard().line(Change.request($0)) }
   private var models: (first: String, count: Int)?
+  /// How many records the requests bring back or delete.
+  private(set) var recordCount = 0
 
   init(_ opened: OpenView, _ state: ViewState, _ specification: Specification, before: UInt64) throws {
     guard specification.isOfNode else {
@@ -24,13 +26,18 @@ struct UndoWriter {
 
   mutating func write(_ difference: DifferenceIterator.Difference) throws {
     guard let collection = definition.collection(difference.collection) else { return }
-    let (before, after) = (difference.left, difference.right)
+    try write(before: difference.left, after: difference.right, in: collection)
+  }
+
+  /// Nil stands for no record.
+  mutating func write(before: Value?, after: Value?, in collection: RecordCollection) throws {
     // A put brings no versions back, and a delete would also take those that were published since.
     if collection.isEntries, before?["driveKey"] != after?["driveKey"], let name = (before ?? after)?["name"].string,
       try opened.read({ try versions.contains { try $0.has(name) } })
     {
       return models = (models?.first ?? name, (models?.count ?? 0) + 1)
     }
+    recordCount += 1
     try requests.add(before: before, after: after, in: collection)
   }
 
@@ -40,5 +47,16 @@ struct UndoWriter {
     guard let models else { return }
     Messages.warning("left out \(counted(models.count, "model")) with versions, such as \(models.first)")
     Messages.hint("`hc-drive undelete NAME` brings a model back, and `hc-drive tag` moves its branches")
+  }
+
+  /// - Parameters:
+  ///   - length: that of the view before the changes.
+  ///   - isOnly: whether the user has asked for this collection alone.
+  static func refusal(ofDropped collection: RecordCollection, at length: UInt64, isOnly: Bool) -> ToolError {
+    let name = collection.name.prefix { $0 != "~" }
+    return ToolError(
+      .refused, "\(name) was dropped since, so no write brings its records back",
+      hints: ["`hdb-view find \(name) --at \(length) --csv` prints the records that it had"]
+        + (isOnly ? [] : ["--collection undoes the changes of another collection"]))
   }
 }

@@ -14,9 +14,19 @@ struct BatchTally {
   /// Whether a write may count that must not be made twice.
   private(set) var forbidsRepeat = false
 
+  /// How many requests came before under the same idempotency key, and the line of the first one.
+  private var repeats: (count: Int, firstLine: UInt64)?
+  /// Whether a call of this run has taken effect, or may yet.
+  private(set) var mayHaveWritten = false
+
   /// Notes a result. A missing entry is an answer, not a failure.
-  mutating func add(_ outcome: Result<some Any, CallFailure>, line: UInt64) {
+  mutating func add(_ outcome: Result<some Any, CallFailure>, line: UInt64, isReplayed: Bool) {
     (start, count, lastLine) = (start ?? line, count + 1, line)
+    if isReplayed { repeats = ((repeats?.count ?? 0) + 1, repeats?.firstLine ?? line) }
+    switch outcome {
+    case .success: if !isReplayed { mayHaveWritten = true }
+    case .failure(let failure): if [.temporary, .integrity].contains(failure.status) { mayHaveWritten = true }
+    }
     guard case .failure(let failure) = outcome, failure.status != .negative else { return lastGood = line }
     failedCount += 1
     forbidsRepeat = forbidsRepeat || [PendingWrite.unknown, PendingWrite.undecided].contains(failure.code)
@@ -25,6 +35,13 @@ struct BatchTally {
 
   var summary: String? {
     first.map { "\(counted(failedCount, "call")) failed, the first in line \($0.line): \($0.message)" }
+  }
+
+  var summaryOfRepeats: String? {
+    repeats.map {
+      "skipped \($0.count) of \(counted(count, "request")) as repeats under this idempotency key, the first in line "
+        + "\($0.firstLine); under a new key, they are applied again"
+    }
   }
 
   /// How to continue without repeating any call; nil when no call succeeded or none is left.

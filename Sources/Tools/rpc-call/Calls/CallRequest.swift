@@ -29,6 +29,8 @@ struct CallRequest: Sendable {
   var isRepeated = false
   /// The ticket by which any node can tell the write's outcome; nil unless the write is stored and undecided.
   var ticket: [UInt8]?
+  /// Whether the records of the node that has given the ticket refuse the write.
+  var expectsRefusal = false
 }
 
 /// An item of a batch that is not a valid request.

@@ -1,6 +1,7 @@
 import ByteCoding
 import DequeModule
 import Glibc
+import JSON
 import ProtomuxRPC
 import RegistryCalls
 import RegistryClient
@@ -102,15 +103,17 @@ final class CallRunner {
   /// time as are ready.
   ///
   /// - Parameters:
+  ///   - load: names the calls, and learns which servers get them.
   ///   - onReply: sees each reply of a server at once, before any wait for signatures.
   ///   - onStart: called before calls are sent, with those in ``rest``.
   /// - Throws: the reason why the input ended early, or why no server can be called any more. By then, `take` has
   ///   received all calls that were sent; those without an answer have the failure as their result.
   func run(
-    _ kind: CallKind, isQuestion: Bool = false, onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
+    _ kind: CallKind, isQuestion: Bool = false, load: Load? = nil,
+    onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
     onStart: () -> Void = {}, take: ([Answered]) throws -> Void
   ) throws {
-    (self.kind, inputEnd, options) = (kind, nil, isQuestion ? RunOptions() : RunOptions(settings, kind))
+    (self.kind, inputEnd, options) = (kind, nil, isQuestion ? RunOptions() : RunOptions(settings, kind, load: load))
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
@@ -178,11 +181,16 @@ final class CallRunner {
     case .open(let client):
       options.sending()
       let batch = sendable
-      window.sent(batch)
+      noteSent(batch)
       sender.send(batch, on: client, link.number)
       for question in stored.takeQuestions() { sender.ask(question, on: client, link.number) }
     default: break
     }
+  }
+
+  private func noteSent(_ batch: CallWindow.Batch) {
+    window.sent(batch)
+    if !batch.numbers.isEmpty { options.load?.noteCalls(to: link.server) }
   }
 
   /// The calls to send now. Writes wait until those that another server has stored are signed, or they could overtake them.
@@ -194,6 +202,7 @@ final class CallRunner {
     CallSender(
       method: kind.method, consistency: options.consistency, attemptMilliseconds: settings.attemptMilliseconds,
       asksForStatus: options.asksForSignatures, sendsKey: options.sendsKey,
+      asksForExpectation: options.asksForExpectation, load: options.load?.name,
       questionMilliseconds: resendsStored ? settings.attemptMilliseconds : nil, mailbox: mailbox, loop: loop)
   }
 
@@ -233,7 +242,7 @@ final class CallRunner {
     case .inputEnded(let end): inputEnd = end
     case .connected(let number, let client, let batch):
       options.sending()
-      if link.opened(number, client) { window.sent(batch) } else { client.abort() }
+      if link.opened(number, client) { noteSent(batch) } else { client.abort() }
     case .finished(let number, let connection, let result):
       guard try isReply(number, connection, result) else { return }
       try onReply(result)
@@ -286,10 +295,12 @@ final class CallRunner {
   private func replied(_ number: Int, _ result: Result<[UInt8], RPCError>) {
     link.answered()
     var reply: [UInt8]
+    // Under a key that this run has made up, a repeat is only a retry of this run.
+    let mayBeReplayed = settings.once?.isOfUser == true
     switch result {
     case .failure(var error):
       if error.cause?.context == CallOptions.replayedContext {
-        window[number].isReplayed = true
+        window[number].isReplayed = mayBeReplayed
         error.cause?.context = nil
       }
       return _ = window.answer(number, .failure(error))
@@ -297,8 +308,16 @@ final class CallRunner {
     }
     window.accepted(number)
     if options.countsOnce, let decision = Decision(reply) {
-      window[number].isReplayed = decision.isReplay
+      window[number].isReplayed = decision.isReplay && mayBeReplayed
       return _ = window.answer(number, .success(Decision(reply: decision.reply).bytes))
+    }
+    // A reply that is not JSON is no expectation.
+    if options.asksForExpectation, !reply.isEmpty, let json = try? JSON(parsingExactly: reply),
+      let expectation = Expectation(json)
+    {
+      window[number].expectsRefusal = expectation.isRefused
+      window[number].isReplayed = expectation.isReplay && mayBeReplayed
+      reply = expectation.ticket.json.utf8()
     }
     var question = StoredWrites.Question.status
     // A command would have refused the options.

@@ -9,6 +9,8 @@ struct CallSender: Sendable {
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
   let sendsKey: Bool
+  let asksForExpectation: Bool
+  let load: LoadName?
   /// The timeout for requests about signatures; nil if failing over would not help.
   let questionMilliseconds: UInt64?
   let mailbox: Mailbox<CallEvent>
@@ -23,9 +25,11 @@ struct CallSender: Sendable {
     // In one task, so that they leave together.
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
-        let options = CallOptions(
+        var options = CallOptions(
           consistency, id: batch.options[index].id, key: sendsKey ? batch.options[index].key : nil)
-        client.call(options.method(method), body, timeoutMilliseconds: limit) {
+        options.asksForExpectation = asksForExpectation
+        let name = options.method(method)
+        client.call(load?.method(name) ?? name, body, timeoutMilliseconds: limit) {
           mailbox.post(.finished(numbers[index], connection: connection, $0), from: loop)
         }
       }

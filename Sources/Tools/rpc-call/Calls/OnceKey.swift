@@ -10,7 +10,8 @@ final class OnceKey: @unchecked Sendable {
   /// The key to send; nil if this tool generated the text, in this run or an earlier one. Requests are then only
   /// numbered, and share pages of the idempotency table.
   let key: WriteKey?
-  private let isOfUser: Bool
+  /// Whether the user has given the text, so that an earlier run may have used it.
+  let isOfUser: Bool
 
   private static let prefix = "once."
   private static let size = 16

@@ -18,13 +18,17 @@ enum PendingWrite {
   static let note = "not decided: --wait-signed waits for that, and `rpc-call outcome` tells it by the ticket"
 
   /// What the output says of a write with a ticket.
-  static func members(_ ticket: [UInt8], keyText: (Fixed32) -> String) -> [(String, JSON)] {
+  static func members(_ ticket: [UInt8], expectsRefusal: Bool, keyText: (Fixed32) -> String) -> [(String, JSON)] {
     var json = (try? JSON(parsingExactly: ticket)) ?? .null
     if let writer = try? Ticket(json).writer, var object = json.object {
       object["writer"] = .string(keyText(writer))
       json = .object(object)
     }
-    return [("decided", false), ("ticket", json)]
+    return [("decided", false), ("ticket", json)] + (expectsRefusal ? [Expectation.refusal] : [])
+  }
+
+  static func warning(ofRefusing writes: String) -> String {
+    "the node expects a refusal of \(writes), by its own records; only the final order can decide otherwise"
   }
 
   static func hint(_ ticket: [UInt8]) -> String {

@@ -10,6 +10,10 @@ struct RunOptions {
   private(set) var asksForSignatures = false
   /// Whether the user has chosen the key, and the servers are not known to be too old for that.
   private(set) var sendsKey = false
+  /// Whether a node without a majority is to say what it expects of a write.
+  private(set) var asksForExpectation = false
+  /// The load whose name the calls carry; nil once a server has not understood it.
+  private(set) var load: Load?
   private var kind = CallKind("")
   private var once: OnceKey?
   private var nextID: WriteID?
@@ -22,10 +26,12 @@ struct RunOptions {
   /// The default options, for a call that only prepares the user's calls.
   init() {}
 
-  init(_ settings: CallSettings, _ kind: CallKind) {
+  init(_ settings: CallSettings, _ kind: CallKind, load: Load?) {
+    self.load = load
     (consistency, once, self.kind) = (settings.consistency(of: kind), settings.once, kind)
     asksForSignatures = settings.waitsUntilSigned && !(kind.effect == .reads && consistency == .settled)
     sendsKey = once?.key != nil
+    asksForExpectation = once != nil && !settings.waitsUntilSigned && kind.isAboutRecords
   }
 
   var countsOnce: Bool { once != nil }
@@ -55,7 +61,11 @@ struct RunOptions {
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
     guard mayBeCausedByOptions(error), !isOutdated(error, on: connection) else { return false }
-    if sendsKey, CallOptions(leftIn: error.message).key != nil {
+    if load != nil, LoadName(leftIn: error.message) != nil {
+      load.take()?.noteUnknownName()
+    } else if asksForExpectation, CallOptions(leftIn: error.message).asksForExpectation {
+      asksForExpectation = false
+    } else if sendsKey, CallOptions(leftIn: error.message).key != nil {
       sendsKey = false
     } else if consistency == .settled {
       (consistency, asksForSignatures) = (.local, true)

@@ -100,6 +100,7 @@ struct DatabaseCoding: MethodCoding {
       for name in ["decided", "repeated"] + (line["ok"] == false ? ["ok", "error", "code"] : ["ok"]) {
         line[name] = .none
       }
+      if line[Expectation.refusal.name] == Expectation.refusal.value { line[Expectation.refusal.name] = .none }
       return line
     default: return JSONObject()
     }

@@ -37,7 +37,8 @@ struct AtomicWrite {
     var write = AtomicWrite()
     try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
     input.tellAccount()
-    var report = BatchReport(coding: lookup.coding, options: options)
+    let load = Load(lookup)
+    var report = BatchReport(coding: lookup.coding, options: options, load: load)
     guard let first = write.changes.first else { return report.finish() }
     let json = WriteForm(returns: lookup.form.returns || write.asksForRecords).request(write.changes)
     var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))
@@ -46,12 +47,10 @@ struct AtomicWrite {
     request.asksForRecords = write.asksForRecords
     let runner = try lookup.runner()
     try input.tellLacking { runner }
-    let start = try LoadStart(lookup, runner)
     runner.post([request])
-    do { try runner.run(lookup.coding.kind, take: { try report.add($0) }) } catch let error as ToolError {
+    do { try runner.run(lookup.coding.kind, load: load, take: { try report.add($0) }) } catch let error as ToolError {
       throw report.completing(error)
     }
-    defer { start?.tellEnd(runner) }
     return report.finish()
   }
 }

@@ -39,7 +39,7 @@ struct BatchCalls {
       _ = try runner.askFresh(.status)
     }
     try input.tellLacking(hasEnded: first.end != nil) { runner }
-    let start = try first.hasCall ? LoadStart(lookup, runner) : nil
+    let load = Load(lookup)
     var isSettled = false
     func readOn() throws(ToolError) {
       isSettled = true
@@ -50,15 +50,15 @@ struct BatchCalls {
     if !lookup.presumesRegistry || !first.hasCall { try readOn() }
     let total = Progress.isShown(always: showsProgress) ? StandardInput.lineCount() : nil
     var progress = Progress(lookup.settings.method, total: total, always: showsProgress)
-    var report = BatchReport(coding: lookup.coding, options: options, once: settings.once)
+    var report = BatchReport(coding: lookup.coding, options: options, once: settings.once, load: load)
     func note(_ tally: BatchTally) {
       guard kind.effect != .reads else { return }
-      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once, start: start)
+      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once, load: load)
       Interruption.shared.load.withLock { $0 = now }
     }
     defer { Interruption.shared.load.withLock { $0 = nil } }
     do {
-      try runner.run(kind) { reply in
+      try runner.run(kind, load: load) { reply in
         guard !isSettled else { return }
         if try lookup.reconsider(after: reply) { throw OtherCoding() }
         try readOn()
@@ -71,11 +71,8 @@ struct BatchCalls {
     } catch var error as ToolError {
       if !isSettled { input.settle() }
       if !first.hasCall { error.hints += lookup.hints }
-      error = report.completing(error)
-      if let start { error.hints.append(start.text) }
-      throw error
+      throw report.completing(error)
     }
-    defer { start?.tellEnd(runner) }
     return report.finish()
   }
 }

@@ -6,13 +6,15 @@ struct BatchReport {
   private let coding: any MethodCoding
   private let options: OutputOptions
   private let once: OnceKey?
+  private let load: Load?
   private let output = Output.standard()
   private var status = ExitStatus.success
   private var undecidedCount = 0
+  private var expectedRefusalCount = 0
   private(set) var tally = BatchTally()
 
-  init(coding: any MethodCoding, options: OutputOptions, once: OnceKey? = nil) {
-    (self.coding, self.options, self.once) = (coding, options, once)
+  init(coding: any MethodCoding, options: OutputOptions, once: OnceKey? = nil, load: Load? = nil) {
+    (self.coding, self.options, self.once, self.load) = (coding, options, once, load)
   }
 
   /// How to continue after a failure, unless the generated key of `--once` has its own advice.
@@ -32,7 +34,8 @@ struct BatchReport {
         place = failure.line.map { UInt64($0) } ?? place
       }
       if call.request.ticket != nil { undecidedCount += 1 }
-      tally.add(outcome, line: place)
+      if call.request.expectsRefusal { expectedRefusalCount += 1 }
+      tally.add(outcome, line: place, isReplayed: call.request.isReplayed)
       lines.append(line(call.request, outcome))
     }
     counted(tally)
@@ -42,17 +45,18 @@ struct BatchReport {
 
   func finish() -> ExitStatus {
     if tally.count == 0 { Messages.warning("\(StandardInput.name) has no request") }
-    noteUndecided()
+    noteOutcomes()
     if let summary = tally.summary { Messages.error(summary) }
     if let next = next(after: status) { Messages.hint(next) }
+    if let undo { Messages.note(undo) }
     return ending(status)
   }
 
   /// The reason why the batch ended matters more than the failures of single calls.
   func completing(_ error: ToolError) -> ToolError {
-    noteUndecided()
+    noteOutcomes()
     return ToolError(
-      ending(error.status), error.message, hints: error.hints + [next(after: error.status)].compactMap(\.self))
+      ending(error.status), error.message, hints: error.hints + [next(after: error.status), undo].compactMap(\.self))
   }
 
   /// Scripts try again after a temporary failure.
@@ -60,9 +64,14 @@ struct BatchReport {
     tally.forbidsRepeat && status == .temporary ? .integrity : status
   }
 
-  private func noteUndecided() {
+  private var undo: String? { tally.mayHaveWritten ? load?.advice : nil }
+
+  private func noteOutcomes() {
+    if let repeats = tally.summaryOfRepeats { Messages.warning(repeats) }
     guard undecidedCount > 0 else { return }
     Messages.note("\(counted(undecidedCount, "write is", "writes are")) stored, but " + PendingWrite.note)
+    guard expectedRefusalCount > 0 else { return }
+    Messages.warning(PendingWrite.warning(ofRefusing: counted(expectedRefusalCount, "write")))
   }
 
   private func line(_ request: CallRequest, _ outcome: Result<JSON?, CallFailure>) -> JSON {
@@ -75,7 +84,9 @@ struct BatchReport {
     case .success(.none): break
     case .failure(let failure): (object["ok"], own) = (.bool(false), failure.members)
     }
-    if let ticket = request.ticket { own += PendingWrite.members(ticket, keyText: options.text) }
+    if let ticket = request.ticket {
+      own += PendingWrite.members(ticket, expectsRefusal: request.expectsRefusal, keyText: options.text)
+    }
     if request.isRepeated { own.append(("repeated", true)) }
     if request.isReplayed { own.append(("replayed", true)) }
     // A field of a record may have any name.

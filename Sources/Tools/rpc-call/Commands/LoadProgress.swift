@@ -5,21 +5,21 @@ struct LoadProgress: Sendable {
   var tally = BatchTally()
   var rest = CallRunner.Rest()
   var once: OnceKey?
-  var start: LoadStart?
+  var load: Load?
 
   /// Tells the user, unless nothing was left to do.
   func report(_ cause: String) {
     guard !rest.isEmpty else { return }
     var problem = ToolError(.temporary, "\(cause) after \(counted(tally.count, "request"))")
     if tally.count > 0 { problem.message += ", the last in line \(tally.lastLine)" }
-    problem.hints = [tally.summary].compactMap(\.self)
+    problem.hints = [tally.summary, tally.summaryOfRepeats].compactMap(\.self)
     let needsCare = !rest.isRepeatable && once == nil
     if rest.startedCount > 0 {
       let next = rest.startedCount == 1 ? "the next one" : "the next \(rest.startedCount)"
       problem.hints.append("\(next) may have taken effect, too" + (needsCare ? "; look before you repeat any" : ""))
     }
     if !needsCare, let hint = once?.resumption ?? tally.next(unanswered: rest.line) { problem.hints.append(hint) }
-    if let start { problem.hints.append(start.text) }
+    if let advice = load?.advice { problem.hints.append(advice) }
     Messages.report(problem)
   }
 }

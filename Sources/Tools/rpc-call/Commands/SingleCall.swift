@@ -21,8 +21,10 @@ struct SingleCall {
       throw error
     }
     if let ticket = call.request.ticket {
-      answer = .some(.object(JSONObject(PendingWrite.members(ticket, keyText: options.text))))
+      let members = PendingWrite.members(ticket, expectsRefusal: call.request.expectsRefusal, keyText: options.text)
+      answer = .some(.object(JSONObject(members)))
       Messages.note("the write is stored, but " + PendingWrite.note)
+      if call.request.expectsRefusal { Messages.warning(PendingWrite.warning(ofRefusing: "the write")) }
     }
     // The key that was made for a new record.
     if call.request.label.count > 0 {

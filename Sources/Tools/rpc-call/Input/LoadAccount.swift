@@ -11,12 +11,14 @@ struct LoadAccount {
   private var keys: Set<Int> = []
   private var repeats: (count: Int, firstLine: UInt64)?
   private var hasUnchecked = false
+  private(set) var hasPuts = false
 
   /// A pipe can go on for ever.
   private static let maximumKeyCount = 4_000_000
 
   mutating func add(_ request: CallRequest, _ json: JSON, _ fields: [RequestField]) {
     guard request.changes.count == 1, let change = request.changes.first, change.isPut else { return }
+    hasPuts = true
     for (place, field) in fields.enumerated() where field.standIn != nil && json[field.name]?.isNull == true {
       emptyCounts[place, default: 0] += 1
     }

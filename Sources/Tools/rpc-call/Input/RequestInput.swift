@@ -95,7 +95,11 @@ final class RequestInput: @unchecked Sendable {
   /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
   func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
     if checked != nil { return checked?.popLast() }
-    guard let item = try nextItem() else { return nil }
+    guard let item = try nextItem() else {
+      let makesRecords = account.hasPuts || coding.replacedCollection != nil
+      if makesRecords { for warning in reader.finalWarnings { remarks.warn(warning) } }
+      return nil
+    }
     var request: CallRequest
     var label = JSONObject()
     do throws(FormError) {

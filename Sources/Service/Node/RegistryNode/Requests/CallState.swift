@@ -30,6 +30,8 @@ package final class CallState: @unchecked Sendable {
   var hasGivenUpOnOutcome = false
   /// The ticket that such a write has got instead.
   package internal(set) var undecided: Ticket?
+  /// Whether the node's own records refuse the write of that ticket.
+  package internal(set) var expectsRefusal = false
   /// The original failure of a write whose refusal was stored under its id. It says more than the stored refusal.
   var ownRefusal: RegistryFailure?
   /// Whether the answer is that of an earlier call under the same key.

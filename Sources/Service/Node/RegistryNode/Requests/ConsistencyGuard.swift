@@ -29,11 +29,14 @@ struct ConsistencyGuard {
   func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws -> [UInt8] {
     do { return try decide(operations, grant, &batch) } catch let undecided as WriteBatch.Undecided {
       call.state?.undecided = undecided.ticket
+      call.state?.expectsRefusal = undecided.isRefusedHere
       // Callers of `rename-entry` show no ticket, and would take it for a success.
       guard let ticket = undecided.ticket, !(undecided.isRefusedHere && batch.context.isOfEntry) else {
         throw Wait.signature(isStored: true).failure
       }
-      return ticket.json.utf8()
+      guard options.asksForExpectation else { return ticket.json.utf8() }
+      let isReplay = call.state?.hasStored == false
+      return Expectation(ticket, isRefused: undecided.isRefusedHere, isReplay: isReplay).json.utf8()
     }
   }
 
@@ -97,7 +100,9 @@ struct ConsistencyGuard {
   func signedNotes(of id: WriteID) throws -> IdempotencyTable {
     var seen = IdempotencyTable(try service.records(.signed))
     guard try seen.outcome(of: id) != nil else { throw untilSigned(isStored: true) }
-    if let state = call.state { state.isReplay = options.key != nil && !state.hasStored }
+    // Callers that send only an id expect an empty reply, unless they are new enough to name their load.
+    let isReported = options.key != nil || call.load != nil
+    if let state = call.state { state.isReplay = isReported && !state.hasStored }
     return seen
   }
 

@@ -25,6 +25,8 @@ public final class RegistryService {
     /// Set for a call that a ``RequestScheduler`` can suspend. Only then is a long read done in time slices.
     package var state: CallState?
     package var options = CallOptions()
+    /// The batch that the call belongs to, if its caller has named one.
+    var load: LoadName?
     /// Whether a write should return its records, provided that all members support that.
     package var prefersRecords = false
     /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
@@ -49,6 +51,7 @@ public final class RegistryService {
       self.isLocal = isLocal
       self.method = method
       self.value = value
+      load = LoadName(takenFrom: &self.method)
       options = CallOptions(takenFrom: &self.method)
       isReport = self.method == NodeMethod.nodeStatus.rawValue
     }
@@ -155,7 +158,7 @@ public final class RegistryService {
         case .write where isShutOut: throw RegistryFailure.shutOut
         case .write(let operations, let looks):
           writes.append((index, operations, grant))
-          looksAtRecords = looksAtRecords || looks || node.base.isPassive
+          looksAtRecords = looksAtRecords || looks || node.base.isPassive || call.load != nil
         }
         looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.options != CallOptions()
       } catch {
@@ -171,6 +174,7 @@ public final class RegistryService {
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
           if calls[index].changesMembers, changers.contains(calls[index].caller) { throw Wait.earlierChange }
+          try batch.turn(to: calls[index].load)
           results[index] = .reply(
             try ConsistencyGuard(service: self, call: calls[index]).write(operations, grant, to: &batch))
         } catch

@@ -62,6 +62,8 @@ package struct WriteBatch {
   private lazy var remedyForFullDisk = node.remedyForFullDisk()
   /// The size of the last operation, if further writes of its series may join it.
   private var joinedSize: Int?
+  /// The load that all waiting operations belong to; nil if none of them belongs to one.
+  private var load: LoadName?
   /// The state for a dry run; nil for a batch that really writes.
   private let trial: DatabaseView?
 
@@ -186,10 +188,20 @@ package struct WriteBatch {
     let operations = waiting
     (waiting, unread, targets, keyed) = ([], [], [], context.id.map { [$0] } ?? [])
     do {
-      if operations.isEmpty { try node.base.advance() } else { try node.append(operations, as: origin) }
+      guard !operations.isEmpty else { return try node.base.advance() }
+      let start = load == nil ? nil : node.base.local?.length
+      try node.append(operations, as: origin)
+      if let load, let start { try LoadNotes(of: load, at: node).add(start..<start + UInt64(operations.count)) }
     } catch {
       throw Failed(cause: error)
     }
+  }
+
+  /// Says which load the next call belongs to. A load shares no atomic batch with other callers: the view has no state inside
+  /// such a batch, so an undo could not tell their changes apart.
+  mutating func turn(to next: LoadName?) throws {
+    if next != load, !waiting.isEmpty { try flush() }
+    load = next
   }
 
   /// The log has not taken the operations of earlier calls, so all calls fail.

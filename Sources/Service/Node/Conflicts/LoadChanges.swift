@@ -1,0 +1,104 @@
+package import ByteCoding
+package import CompactEncoding
+import Database
+package import Definitions
+import HyperDB
+import Hypercore
+import HypercoreCrypto
+import JSON
+
+/// What the writes of one load have changed, at their places in the signed order.
+///
+/// A node gives the writes of a load atomic batches of their own, so each difference across such a batch is the load's. Only
+/// the signed order counts: until then, a write of another node can still come first, and be what the load has replaced.
+package struct LoadChanges {
+  package struct Record {
+    package let collection: RecordCollection
+    /// The record that the load has found, and the record that it has left. Nil stands for no record.
+    package fileprivate(set) var before: Value?
+    package fileprivate(set) var after: Value?
+    /// Whether another caller has written the record between two writes of the load. ``before`` is what that caller has left.
+    package fileprivate(set) var isInterleaved = false
+    /// Whether another caller has since written the same as the load. No condition would keep an undo from erasing that write.
+    package fileprivate(set) var isRewritten = false
+  }
+
+  package enum Obstacle: Error {
+    case unsigned
+    case compacted
+    /// The node has skipped this part of the history, and has not fetched it yet.
+    case notStored
+  }
+
+  /// The length of the view before the load's first write.
+  package private(set) var startLength: UInt64 = 0
+  private var byTarget: [[UInt8]: Record] = [:]
+
+  /// The records that differ, in the order of their collections and keys.
+  package var records: [Record] {
+    byTarget.filter { $1.before != $1.after }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+  }
+
+  /// - Parameters:
+  ///   - entries: the indexes of the load's entries in the log of `writer`, in ascending order.
+  ///   - hasFailedOver: whether the load has called other nodes, too. Their equal writes are then taken for its own repeats.
+  /// - Throws: an ``Obstacle``.
+  package init(entries: [Range<UInt64>], of writer: Fixed32, hasFailedOver: Bool, in order: StoredSignedOrder) throws {
+    guard let first = entries.first, let last = entries.last else { return }
+    let end = Checkout(key: writer, length: last.upperBound)
+    var place = order.end
+    do {
+      let newest = try order.state(atMost: place)
+      guard newest.lengths.includes(end) else { throw Obstacle.unsigned }
+      place = try order.place(before: Checkout(key: writer, length: first.lowerBound + 1), within: newest)
+      var state = try order.state(atMost: place)
+      startLength = state.viewLength
+      var rest = entries[...]
+      while let step = try order.step(after: state) {
+        state = step.after
+        guard step.hasValues, let entry = step.applied.last else { continue }
+        if entry.key == writer { rest = rest.drop { $0.upperBound < entry.length } }
+        if entry.key == writer, rest.first?.contains(entry.length - 1) == true {
+          try add(own: step, in: order.view)
+        } else if entry.key == writer || !hasFailedOver {
+          try add(foreign: StepWrites(step, in: order))
+        }
+      }
+      // The system view may be signed further than the database.
+      guard state.lengths.includes(end) else { throw Obstacle.unsigned }
+    } catch LogError.blockNotAvailable {
+      throw try order.isCompacted(place) ? Obstacle.compacted : Obstacle.notStored
+    }
+  }
+
+  private mutating func add(own step: OrderStep, in view: DatabaseView) throws {
+    guard !step.blocks.isEmpty else { return }
+    let definition = try view.definition()
+    var differences = try view.database().differences(from: step.blocks.lowerBound, to: step.blocks.upperBound)
+    while let difference = try differences.next() {
+      guard let collection = definition.historicCollection(difference.collection),
+        let value = difference.left ?? difference.right
+      else { continue }
+      let target = try Change(.delete, collection, value).target()
+      var record = Record(collection: collection, before: difference.left, after: difference.right)
+      if let earlier = byTarget[target] {
+        let isUntouched = earlier.after == difference.left && !earlier.isRewritten
+        if isUntouched { record.before = earlier.before }
+        record.isInterleaved = earlier.isInterleaved || !isUntouched
+      }
+      byTarget[target] = record
+    }
+  }
+
+  private mutating func add(foreign writes: StepWrites) throws {
+    for (number, written) in writes.records.enumerated() {
+      guard let record = byTarget[written.target], !record.isRewritten else { continue }
+      let left = try record.collection.storedJSON(record.after)
+      byTarget[written.target]?.isRewritten = try writes.effects(onRecord: number).contains { effect in
+        // The undo of a later load is a compare-and-swap, and leads back to this load's record.
+        if case .unchanged? = effect.change?.condition { return false }
+        return effect.after == left
+      }
+    }
+  }
+}

@@ -1,0 +1,54 @@
+import ByteCoding
+import RegistryCalls
+import Synchronization
+import ToolKit
+import TransportToolKit
+
+/// A batch of writes that is sent under a name. Each node notes the writes of that name, so that they alone can be undone.
+final class Load: Sendable {
+  private struct Servers {
+    /// The keys of the servers that may have stored a write.
+    var called: Set<Fixed32> = []
+    /// Whether a server has not understood the name, so that writes were sent without it.
+    var hasUnnamedWrites = false
+  }
+
+  let name: LoadName
+  private let isOfStore: Bool
+  /// The thread that handles signals reads them, too.
+  private let servers = Mutex(Servers())
+
+  /// Nil unless the name is of use: a user at a terminal is told of the undo, and only a named write is reported as a
+  /// repeat under a key that `--once` has made up.
+  init?(_ lookup: MethodLookup) {
+    let (kind, settings) = (lookup.coding.kind, lookup.settings)
+    let writesRecords = kind.isAboutRecords && kind.effect != .reads && !kind.changesMembers
+    let resumesRun = settings.once.map { $0.isOfUser && $0.key == nil } == true
+    guard writesRecords, Terminal.errorIsTerminal || resumesRun else { return nil }
+    var generator = SystemRandomNumberGenerator()
+    name = LoadName(using: &generator)
+    isOfStore = settings.isOfStore
+  }
+
+  func noteCalls(to server: ServerArgument) { servers.withLock { _ = $0.called.insert(server.key) } }
+
+  func noteUnknownName() { servers.withLock { $0.hasUnnamedWrites = true } }
+
+  /// How to undo what was sent so far; nil if nobody is to be told.
+  var advice: String? {
+    let servers = servers.withLock { $0 }
+    guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
+    guard !servers.hasUnnamedWrites else {
+      return "a server of this load cannot tell its writes from others, so the load has no undo of its own; "
+        + "see diff in hdb-view(1)"
+    }
+    let count = servers.called.count
+    let command = "`hdb-view diff --undo --load \(LoadReference(name, nodeCount: count))`"
+    // A message adds the user's `--store` to a quoted command, unless its words send the user to another node.
+    guard count > 1 else {
+      return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load"
+    }
+    return "this load has called \(count) nodes; at the last one, and then at each other node, "
+      + "\(command) prints the writes that undo its part"
+  }
+}
