@@ -41,7 +41,7 @@ import Testing
 
   @Test(arguments: [
     "04-databases", "07-models", "08-once", "09-trash", "10-edit", "11-extend", "12-redirect", "13-merge",
-    "14-settings", "15-drop",
+    "14-settings", "15-drop", "16-resolve",
   ])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")

@@ -124,7 +124,9 @@ module.exports = class Definition {
    */
   encode (name, request) {
     if (name === 'write') return encode(common.write, request.map((/** @type {Wish} */ wish) => this.change(wish)))
-    const builtIn = Object.keys(this.builtIn).includes(name) ? this.builtIn[name] : null
+    // A schema may give the name `resolve` to an operation of a program, and its callers mean that operation.
+    const isTaken = name === 'resolve' && [...this.operations.values()].some((operation) => operation.name === name)
+    const builtIn = !isTaken && Object.keys(this.builtIn).includes(name) ? this.builtIn[name] : null
     const { id } = builtIn ?? this.operation(name)
     return encodeReadable(id, builtIn?.request ?? this.code.encoding(this.operation(name).type), request)
   }

@@ -97,7 +97,7 @@ async function carryOut (message, id, bytes, place) {
 }
 
 /** @type {(id: number) => boolean} */
-const changesOnlyRecords = (id) => [common.write.id, common.edit.id, common['merge-edit'].id].includes(id) ||
+const changesOnlyRecords = (id) => ['write', 'edit', 'merge-edit', 'resolve'].some((name) => common[name].id === id) ||
   [...Object.values(common), ofRegistry.extend].every((other) => other.id !== id)
 
 /**
@@ -182,6 +182,20 @@ const handlers = {
       await seen.add(number, refusal, own.reply)
     }
     await seen.store()
+  },
+
+  async resolve ({ conflict, message }, place) {
+    const { view } = place
+    const noteName = `resolved/${b4a.toString(conflict, 'hex')}`
+    if (await view.note(noteName)) return 'CONDITION_FAILED resolved'
+    const part = attempt(() => split(message))
+    if (part && part.id !== common.resolve.id && changesOnlyRecords(part.id)) {
+      // A refused repair leaves the conflict open for another attempt.
+      const refusal = await carryOut(message, part.id, part.bytes, place)
+      if (refusal) return refusal
+    }
+    await view.setNote(noteName, message.byteLength > 0 ? 'repaired' : 'dismissed')
+    await view.setNote('resolved', conflict)
   },
 
   async 'set-schema' ({ parent, text }, { definition, view, host }) {
