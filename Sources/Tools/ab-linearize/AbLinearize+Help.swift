@@ -23,8 +23,10 @@ extension AbLinearize: ToolHelp {
     "conflicts": """
     List the writes that were lost, as after a partition:
       ab-linearize conflicts
-    Save the replaced ones as requests, to choose some and send them again:
-      ab-linearize conflicts --kind replaced --requests >again.jsonl
+    Save repairs of the open ones, to choose some and send them:
+      ab-linearize conflicts --requests >again.jsonl
+    Save the requests that give up all lost writes:
+      ab-linearize conflicts --dismissals >dismiss.jsonl
     """,
     "explain": """
     Find out which write to record 1 of the collection orders has won:

@@ -162,7 +162,7 @@ import Testing
     while try index.advance(index.finder(in: order), in: order, limit: 7) {
       index = try ConflictIndex(decoding: index.encoded())
     }
-    let listed = try index.list(in: order, kind: nil, since: nil, limit: 1_000, name: Model.name)["conflicts"]?.array
+    let listed = try index.list(in: order, ConflictSelection(), limit: 1_000, name: Model.name)["conflicts"]?.array
     #expect(listed?.reversed().map { $0["lost"]?["entry"] } == all.map { $0["lost"]?["entry"] })
   }
 
@@ -217,14 +217,8 @@ import Testing
   /// The field `more` in the requests that repair all conflicts.
   private func repairedValues(_ cluster: MemoryCluster) throws -> [JSON?] {
     let order = try order(at: cluster.members[0])
-    var values: [JSON?] = []
-    var repairs = RepairRequests(order.view) { values += try $0.map { try $0.json()["record"]?["more"] } }
-    let finder = try ConflictFinder(order)
-    while let finding = try finder.next() {
-      for mark in finding.marks { try repairs.add(try #require(try finder.conflict(at: mark))) }
-    }
-    try repairs.finish()
-    return values
+    let requests = try ConflictIndex().requests(in: order, ConflictSelection(), limit: 100)["requests"]?.array
+    return try #require(requests).map { $0["changes"]?[0]?["record"]?["more"] }
   }
 
   @Test func aProgramLosesToAPutButReplacesNothing() throws {

@@ -161,7 +161,7 @@ import Testing
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
     #expect(
-      RegistryOperation.ids.max() == DatabaseOperation.Common.drop.rawValue,
+      RegistryOperation.ids.max() == DatabaseOperation.Common.resolve.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }

@@ -129,6 +129,16 @@ package struct DatabaseRule {
     case .drop(let parent, let text, let records):
       guard parent == definition.asParent else { throw WriteRefusal(.staleSchema) }
       guard try view.drop(from: definition, by: view.load(text), ifRecords: records) else { return .undecodable }
+    case .resolve(let conflict, let message):
+      try view.requireOpen(conflict)
+      if let repair = definition.repair(in: message) {
+        do {
+          _ = try carryOut(repair, definition, from: origin, in: view, host: host, reply: &reply)
+        } catch  where error is EncodingError || error is IndexError {
+          // Members skip a repair with a value that cannot be written, as they skip one that cannot be read.
+        }
+      }
+      try view.setEnd(message.isEmpty ? .dismissed : .repaired, of: conflict)
     case .once(let once):
       var seen = IdempotencyTable(view, generationLength: generationLength)
       for write in once.writes {

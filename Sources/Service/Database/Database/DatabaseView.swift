@@ -17,6 +17,7 @@ package import Hypercore
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``IdempotencyTable`` |
 /// | `reply/…` | see ``Replies`` |
+/// | `resolved/ID`, `resolved` | how the conflict with that id has ended; the id of the conflict that has ended last |
 /// | `setting/…`, `settings` | see ``SettingTable`` |
 /// | `rewritten` | empty: the end of a `rewrite`, or of an `edit` that has mended an index |
 /// | `model/…`, `moved/…`, `stand-in/…` | in the registry: see ``VersionTable`` |

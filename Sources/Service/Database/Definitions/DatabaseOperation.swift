@@ -22,6 +22,7 @@ package enum DatabaseOperation: Sendable {
     case eraseReplies
     case configure
     case drop
+    case resolve
 
     package var name: String {
       switch self {
@@ -40,6 +41,7 @@ package enum DatabaseOperation: Sendable {
       case .eraseReplies: "erase-replies"
       case .configure: "configure"
       case .drop: "drop"
+      case .resolve: "resolve"
       }
     }
   }
@@ -74,11 +76,13 @@ package enum DatabaseOperation: Sendable {
   /// Keys of the bee to delete, if they are those of replies.
   case eraseReplies([[UInt8]])
   case configure(SettingOperation)
+  /// Ends a conflict, unless it has ended before. The message is the operation that repairs it, or empty for a dismissal.
+  case resolve(ConflictID, message: [UInt8])
 
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
     switch self {
-    case .change, .write, .edit, .mergeEdit, .program, .model: true
+    case .change, .write, .edit, .mergeEdit, .program, .model, .resolve: true
     default: false
     }
   }
@@ -128,6 +132,7 @@ package enum DatabaseOperation: Sendable {
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
     case .configure(let operation): return message(.configure, operation.encoded())
+    case .resolve(let conflict, let repair): return message(.resolve, conflict.bytes, counted(repair))
     case .once(let operation): return message(.once, operation.encoded())
     case .rewrite(let keys): return message(.rewrite, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     case .eraseReplies(let keys): return message(.eraseReplies, prefixed(UInt64(keys.count), keys.flatMap(counted)))
@@ -156,6 +161,7 @@ extension Definition {
     case .reindex: return .reindex
     case .configure: return .configure(try reader.value())
     case .once: return .once(try reader.value())
+    case .resolve: return try .resolve(reader.value(), message: reader.buffer())
     case .rewrite, .eraseReplies:
       var keys: [[UInt8]] = []
       for _ in 0..<(try reader.count()) { keys.append(try reader.buffer()) }
@@ -244,6 +250,13 @@ extension Definition {
     return inner
   }
 
+  /// The operation in a `resolve`; nil for a dismissal, and for a message that members skip.
+  package func repair(in message: [UInt8]) -> DatabaseOperation? {
+    guard let repair = try? operation(message), repair.changesOnlyRecords else { return nil }
+    if case .resolve = repair { return nil }
+    return repair
+  }
+
   /// The operations that a `once` has in it, or else the message itself.
   package func parts(of message: [UInt8]) -> [[UInt8]] {
     if case .once(let once)? = try? operation(message) { once.writes.flatMap(\.messages) } else { [message] }
@@ -300,6 +313,13 @@ extension Definition {
         (request["operation"], request["request"]) = (.string(part.name), part.request)
       }
       return common(.configure, .object(request))
+    case .resolve(let conflict, let message):
+      var request = JSONObject([(message.isEmpty ? "dismiss" : "repairs", .string("\(conflict)"))])
+      if let part = try repair(in: message).map(shown) {
+        request["operation"] = .string(part.name)
+        request["request"] = part.request
+      }
+      return common(.resolve, .object(request))
     case .once(let once):
       let writes = try once.writes.map { write -> JSON in
         let parts = try write.messages.compactMap { try? self.operation($0) }.filter(\.changesOnlyRecords).map(shown)

@@ -159,6 +159,13 @@ extension Change {
     }
   }
 
+  /// What a patch adds to a field, with its conditions on that field, such as `{"add": -1, "gte": 1}`. Nil if the patch
+  /// adds nothing to the field, or also sets it.
+  package func sum(in field: String) throws -> JSON? {
+    guard kind == .patch, collection.takesActions(field), let actions = try patchJSON()[field] else { return .none }
+    return actions["add"] != .none && actions["set"] == .none ? .some(actions) : .none
+  }
+
   /// The fields in which a patch stores an object like `{"eq": 4, "set": 6}`, which its caller may have meant as actions.
   package var fieldsThatStoreActions: [String] {
     func isActions(_ value: Value) -> Bool {

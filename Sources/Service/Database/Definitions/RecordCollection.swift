@@ -119,6 +119,12 @@ package final class RecordCollection: Sendable {
   /// The key fields of a record.
   package func keyJSON(_ record: Value) throws(DecodingError) -> JSON { try types.json(record, keyType) }
 
+  /// The name of a record, by which grants limit their holders: the first field of its key.
+  package func name(of record: Value) -> JSON {
+    let path = key.first?.path.split(separator: ".") ?? []
+    return path.reduce(try? keyJSON(record)) { $0?[String($1)] } ?? .null
+  }
+
   /// Records are the same when these bytes are.
   package func bytes(_ record: Value) throws(EncodingError) -> [UInt8] { try recordEncoding.encode(record) }
   package func record(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try recordEncoding.decode(bytes) }

@@ -27,7 +27,7 @@ package struct Ticket: Sendable, Hashable {
 /// Why an operation did not hold at its place in the order. The view keeps it as `CODE` or `CODE detail`.
 package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible {
   package enum Code: String, Sendable, CaseIterable {
-    /// The detail of these two is the position of the change, from 0.
+    /// The detail of these two is the position of the change, from 0. ``conflictHasEnded`` has a word instead.
     case conditionFailed = "CONDITION_FAILED"
     case notUnique = "NOT_UNIQUE"
     case staleSchema = "STALE_SCHEMA"
@@ -50,6 +50,9 @@ package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible 
     WriteRefusal(.refused, "it fails on this request", because: cause)
   }
 
+  /// Of a repair or a dismissal that is not the first one of its conflict.
+  package static let conflictHasEnded = WriteRefusal(.conditionFailed, "resolved")
+
   package var isFailure: Bool { stored == Self.failure(nil).stored }
 
   package init(stored bytes: [UInt8]) {
@@ -63,6 +66,7 @@ package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible 
     let change = "changes[\(detail ?? "0")]"
     let text =
       switch code {
+      case _ where stored == Self.conflictHasEnded.stored: "The conflict has already been repaired or dismissed"
       case .conditionFailed: "The condition of \(change) does not hold"
       case .notUnique: "The record of \(change) has the key of another one in a unique index"
       case .staleSchema: "Another change of the schema came first"

@@ -10,6 +10,7 @@ package enum WriteRequest: Sendable {
   case changes([Change], precondition: String = "")
   case program(Definition.Program, request: [UInt8], of: Definition)
   case model(ModelOperation)
+  case resolution(Resolution)
 
   /// The same for all requests that mean the same, also after the schema has gained fields
   /// (docs/reference/formats/databases.md §10.7).
@@ -38,6 +39,8 @@ package enum WriteRequest: Sendable {
       let json = try definition.types.plain(definition.json(request, of: program), program.requestType)
       return JSON.array([.string(program.operation), json]).sortedByName.utf8()
     case .model(let operation): return operation.encoded()
+    case .resolution(let resolution):
+      return try WriteRequest.changes(resolution.changes, precondition: "resolves \(resolution.conflict)").meaning()
     }
   }
 }
@@ -46,7 +49,8 @@ extension Definition {
   /// Reads the request of a method; nil for one that only reads.
   package func writeRequest(_ json: JSON, of method: DatabaseMethod, _ stamp: Stamp) throws(FormError) -> WriteRequest?
   {
-    switch method {
+    if case .write = method, let resolution = try Resolution(json, in: self, stamp) { return .resolution(resolution) }
+    return switch method {
     case .write: .changes(try changes(json, stamp))
     case .put(let collection): .changes([try Change(.put, json, in: collection, stamp)])
     case .patch(let collection): .changes([try Change(.patch, json, in: collection, stamp)])

@@ -12,7 +12,8 @@ package struct Conflict {
     case replaced(StepWrites.Record, loser: RecordEffect, winner: RecordEffect)
   }
 
-  let mark: ConflictMark
+  package let mark: ConflictMark
+  package let state: ConflictState
   let write: LoggedWrite
   let cause: Cause
   private let definition: Definition
@@ -21,6 +22,7 @@ package struct Conflict {
     let lost = try cache.writes(after: mark.loser.place)
     guard lost.writes.indices.contains(mark.loser.number) else { throw LogError.notStored }
     (self.mark, write, definition) = (mark, lost.writes[mark.loser.number], try cache.order.view.definition())
+    state = try mark.state(in: cache.order.view)
     guard let winning = mark.winner else {
       cause = .refused(try lost.outcome(of: mark.loser.number))
       return
@@ -33,6 +35,12 @@ package struct Conflict {
       })
     else { throw LogError.notStored }
     cause = .replaced(record, loser: loser, winner: winner)
+  }
+
+  /// The request that dismisses the conflict.
+  package var dismissal: JSON {
+    guard case .replaced(let record, _, _) = cause else { return Resolution.dismissal(of: mark.id, names: write.names) }
+    return Resolution.dismissal(of: mark.id, names: [record.name])
   }
 
   /// The form of docs/reference/conflicts.md.
@@ -53,6 +61,8 @@ package struct Conflict {
       return .object(object)
     }
     var object = JSONObject([("kind", .string(mark.kind.rawValue)), ("position", .string("\(mark.position)"))])
+    object["id"] = .string("\(mark.id)")
+    object["state"] = .string(state.rawValue)
     switch cause {
     case .refused(let outcome):
       if let changes = write.changes, changes.count == 1, case let collection = changes[0].collection {
@@ -66,6 +76,7 @@ package struct Conflict {
       )
       (object["lost"], object["winner"]) = (try side(write, loser), try side(winner.write, winner))
     }
+    if state == .open { object["dismissal"] = dismissal }
     return .object(object)
   }
 }

@@ -12,6 +12,7 @@ import HypercoreCrypto
 ///
 /// Refusals are noted in the view. For replaced writes, ``SeenEntries`` tells whether a step had missed any write. Only then
 /// are operations decoded: the ``WriteWindow`` finds the earlier writes to the same records, and ``Overwrite`` judges them.
+/// For a refusal, a ``WriterState`` tells whether the write had held at its own node.
 package final class ConflictFinder {
   package struct Finding {
     package var marks: [ConflictMark] = []
@@ -33,6 +34,8 @@ package final class ConflictFinder {
   private var window: WriteWindow?
   /// The places before the entries that steps had missed first. All writes of a backlog ask for the same.
   private var places: [Checkout: UInt64] = [:]
+  /// What each writer saw at its last refused write. The next refusal of a backlog goes on from there.
+  private var writerStates: [Fixed32: WriterState] = [:]
 
   package init(_ order: any SignedOrder, after state: OrderState) {
     (self.state, cache, seen, lastWrites) = (state, StepCache(order), SeenEntries(order, from: state), state.lengths)
@@ -55,6 +58,7 @@ package final class ConflictFinder {
       return finding
     } catch LogError.blockNotAvailable {
       guard let next = try order.firstState(after: state.place) else { return nil }
+      writerStates = [:]
       defer { (state, seen, lastWrites) = (next, SeenEntries(order, from: next), next.lengths) }
       return Finding(gap: min(state.viewLength, next.viewLength)...next.viewLength, missingPlace: state.place)
     }
@@ -62,14 +66,11 @@ package final class ConflictFinder {
 
   private func examine(_ step: OrderStep) throws -> Finding {
     var finding = Finding(isMerge: !step.ignored.isEmpty)
-    if window?.expiry ?? .max < state.place { (window, places) = (nil, [:]) }
+    if window?.expiry ?? .max < state.place { (window, places, writerStates) = (nil, [:], [:]) }
     if try finding.isMerge
       || step.hasValues && step.applied.contains(where: { try order.view.refusal(of: Ticket($0)) != nil })
     {
-      let writes = try cache.writes(of: step)
-      finding.marks = try writes.writes.indices.filter(writes.isRefused).map {
-        ConflictMark(.init(writes, $0), at: writes)
-      }
+      finding.marks = try refusals(in: cache.writes(of: step))
     }
     guard let entry = step.applied.last else { return finding }
     let clock = try seen.clock(of: entry, after: step.before)
@@ -91,6 +92,37 @@ package final class ConflictFinder {
     return finding
   }
 
+  private func refusals(in writes: StepWrites) throws -> [ConflictMark] {
+    let numbers = try writes.writes.indices.filter(writes.isRefused)
+    var verdicts: [Int: ConflictMark.Verdict] = [:]
+    for (writer, own) in Dictionary(grouping: numbers, by: { writes.writes[$0].node.key }) {
+      if let found = try ifStored({ try judge(own, by: writer, in: writes) }) {
+        verdicts.merge(found) { $1 }
+      } else {
+        writerStates[writer] = nil
+      }
+    }
+    return numbers.map { ConflictMark(refused: $0, of: writes, verdicts[$0] ?? .unknownAtItsNode) }
+  }
+
+  /// Judges the refused writes of one writer in a step, by the state that the writer had seen.
+  private func judge(_ numbers: [Int], by writer: Fixed32, in writes: StepWrites) throws -> [Int: ConflictMark.Verdict]
+  {
+    let before = writes.step.before
+    let entries = try writes.step.ignored.filter { try order.message($0).value != nil } + writes.step.applied
+    guard let last = entries.last(where: { $0.key == writer }) else { return [:] }
+    let clock = try seen.clock(of: last, after: before)
+    let first = try firstPlace(missedBy: clock) ?? before.place
+    let state =
+      if let known = writerStates[writer], known.continues(to: clock, missingFrom: first) {
+        known
+      } else {
+        WriterState(from: first == before.place ? before : try order.state(atMost: first), cache)
+      }
+    writerStates[writer] = state
+    return try state.judge(numbers, of: writes, seeing: clock)
+  }
+
   /// The place from which on there are writes that a clock lacks; nil if there are none.
   private func firstPlace(missedBy clock: VectorClock) throws -> UInt64? {
     try lastWrites.filter { $1 > clock[$0] ?? 0 }.keys.map { writer in
@@ -110,6 +142,7 @@ package final class ConflictFinder {
     // All records go back together, so that each earlier step is decoded once.
     var waiting: [UInt64: [(record: Int, link: WriteWindow.Link, overwrites: [Overwrite])]] = [:]
     var (places, marks) = (Heap<UInt64>(), [ConflictMark]())
+    var lostToPuts: [Int] = []
     func search(_ record: Int, at link: WriteWindow.Link?, _ overwrites: () throws -> [Overwrite]) throws {
       guard let link, link.place >= start, case let open = try overwrites().filter({ !$0.isExplained }), !open.isEmpty
       else { return }
@@ -134,16 +167,39 @@ package final class ConflictFinder {
       for var item in waiting.removeValue(forKey: place) ?? [] {
         let effects = try earlier.recordNumbers[writes.records[item.record].target].map(earlier.effects) ?? []
         for effect in effects.reversed() {
-          for index in item.overwrites.indices
-          where item.overwrites[index].replaces(effect, wasSeen: clock.includes(effect.write.node)) {
-            let winner = ConflictMark.Write(writes, item.overwrites[index].winner.number)
-            marks.append(ConflictMark(.init(earlier, effect.number), at: writes, winner: winner, record: item.record))
+          for index in item.overwrites.indices {
+            let overwrite = item.overwrites[index]
+            guard item.overwrites[index].replaces(effect, wasSeen: clock.includes(effect.write.node)) else { continue }
+            marks.append(
+              ConflictMark(replaced: effect.number, of: earlier, by: overwrite, of: writes, record: item.record))
+            if overwrite.winner.isWhole, !overwrite.winner.after.isNull { lostToPuts.append(marks.count - 1) }
           }
         }
         try search(item.record, at: window.link(before: item.link)) { item.overwrites }
       }
     }
+    for (record, indexes) in Dictionary(grouping: lostToPuts, by: { marks[$0].record })
+    where try wasAbsent(writes.records[record].target, for: clock, window, from: start) {
+      for index in indexes { marks[index].verdict = .secondCreation }
+    }
     return marks.sorted { $0.rank < $1.rank }
+  }
+
+  /// Whether a record did not exist for the writer who had seen the entries of a clock.
+  private func wasAbsent(
+    _ target: [UInt8], for clock: VectorClock, _ window: WriteWindow, from start: UInt64
+  ) throws -> Bool {
+    var isAbsent = false
+    var next = window.last(writing: target)
+    while let link = next, link.place >= start {
+      let earlier = try cache.writes(after: link.place)
+      for effect in try (earlier.recordNumbers[target].map(earlier.effects) ?? []).reversed() {
+        if clock.includes(effect.write.node) { return effect.after.isNull }
+        isAbsent = effect.before.isNull
+      }
+      next = window.link(before: link)
+    }
+    return isAbsent
   }
 
   /// The last part of the order, if ``next()`` has ended before it.

@@ -1,4 +1,5 @@
 package import ByteCoding
+package import Database
 
 package enum ConflictKind: String, CaseIterable, Sendable {
   /// Stored, and then refused or ignored.
@@ -7,29 +8,13 @@ package enum ConflictKind: String, CaseIterable, Sendable {
   case replaced
 }
 
-/// Where the order has decided a conflict: the length of the view after that step, which is the same at all nodes.
-package struct ConflictPosition: Comparable, Hashable, Sendable, CustomStringConvertible {
-  package let viewLength: UInt64
-  /// An ignored write leaves the view as it is, so it also has the number of log entries in the order. Otherwise 0.
-  var entryCount: UInt64 = 0
-
-  package static func < (a: Self, b: Self) -> Bool { (a.viewLength, a.entryCount) < (b.viewLength, b.entryCount) }
-  package var description: String { "\(viewLength)" + (entryCount > 0 ? "+\(entryCount)" : "") }
+package enum ConflictState: String, Sendable {
+  case open, repaired, dismissed
+  /// Never open: the write's own node had refused it, too.
+  case closed
 }
 
-extension ConflictPosition {
-  /// Also reads the positions of the change feed, which begin with a length of the view.
-  package init?(_ text: String) {
-    // In a URL, a plus sign becomes a space.
-    let parts = text.prefix { $0 != "-" }.split { $0 == "+" || $0.isWhitespace }
-    guard case let numbers = parts.compactMap({ UInt64($0) }), numbers.count == parts.count,
-      (1...2).contains(parts.count)
-    else { return nil }
-    self.init(viewLength: numbers[0], entryCount: numbers.dropFirst().first ?? 0)
-  }
-}
-
-/// Where the writes of a conflict are in a ``SignedOrder``.
+/// Where the writes of a conflict are in a ``SignedOrder``, and what only a walk along that order can tell about them.
 package struct ConflictMark: Hashable, Sendable {
   struct Write: Hashable {
     /// The place before its step, and its number there.
@@ -37,20 +22,55 @@ package struct ConflictMark: Hashable, Sendable {
     let number: Int
   }
 
+  /// Whether the lost write may come back. The numbers are stored.
+  enum Verdict: UInt64 {
+    case lost
+    /// The write's own node had refused it, too, so the order has taken nothing from its caller.
+    case refusedAtItsNode
+    /// The state that the write's own node had seen cannot be computed.
+    case unknownAtItsNode
+    /// The refused write sets fields without a condition, and writes that it had not seen have changed those fields.
+    case overwritesUnseenWork
+    /// The lost write and the winner are about two different records that got the same key.
+    case secondCreation
+  }
+
+  package let id: ConflictID
   package let position: ConflictPosition
   let loser: Write
   let winner: Write?
   /// The number of the replaced record in the winner's step.
   let record: Int
+  var verdict: Verdict
+  /// The parts of the record that writes between the lost write and the winner had already overwritten.
+  let superseded: [FieldPath]
 
-  /// - Parameter writes: those of the step that has decided it.
-  init(_ loser: Write, at writes: StepWrites, winner: Write? = nil, record: Int = 0) {
-    (self.loser, self.winner, self.record) = (loser, winner, record)
+  /// The mark of a refused or ignored write.
+  init(refused number: Int, of writes: StepWrites, _ verdict: Verdict) {
     let step = writes.step
+    let entryCount = step.after.lengths.values.reduce(0, &+)
+    id = ConflictID(writes: writes.identity(of: number), names: writes.writes[number].names)
     position =
-      winner == nil && loser.number < writes.ignoredCount
-      ? .init(viewLength: step.before.viewLength, entryCount: step.after.lengths.values.reduce(0, &+))
-      : .init(viewLength: step.after.viewLength)
+      number < writes.ignoredCount
+      ? .init(viewLength: step.before.viewLength, entryCount: entryCount) : .init(viewLength: step.after.viewLength)
+    loser = Write(writes, number)
+    winner = nil
+    record = 0
+    self.verdict = verdict
+    superseded = []
+  }
+
+  /// The mark of a write whose change of a record was overwritten in a later step.
+  init(replaced number: Int, of earlier: StepWrites, by overwrite: Overwrite, of later: StepWrites, record: Int) {
+    let (target, winning) = (later.records[record], overwrite.winner.number)
+    id = ConflictID(
+      writes: earlier.identity(of: number) + later.identity(of: winning) + target.target, names: [target.name])
+    position = .init(viewLength: later.step.after.viewLength)
+    loser = Write(earlier, number)
+    winner = Write(later, winning)
+    self.record = record
+    verdict = .lost
+    superseded = overwrite.replacedPaths
   }
 
   package var kind: ConflictKind { winner == nil ? .refused : .replaced }
@@ -58,6 +78,15 @@ package struct ConflictMark: Hashable, Sendable {
   var place: UInt64 { (winner ?? loser).place }
   /// Sorts as lists do. The writes that have lost one record to one winner follow each other.
   var rank: (UInt64, Int, Int, UInt64, Int) { (place, winner?.number ?? -1, record, loser.place, loser.number) }
+
+  func state(in view: DatabaseView) throws -> ConflictState {
+    guard verdict != .refusedAtItsNode else { return .closed }
+    return switch try view.end(of: id) {
+    case .repaired: .repaired
+    case .dismissed: .dismissed
+    case nil: .open
+    }
+  }
 }
 
 extension ConflictMark.Write {
@@ -66,19 +95,35 @@ extension ConflictMark.Write {
 
 extension ConflictMark: CompactCodable {
   package func encode(into writer: inout Writer) {
-    for number in [position.viewLength, position.entryCount, UInt64(record), winner == nil ? 0 : 1] {
+    writer.value(id)
+    for number in [position.viewLength, position.entryCount, UInt64(record), verdict.rawValue, winner == nil ? 0 : 1] {
       writer.uint(number)
     }
     for case let write? in [loser, winner] {
       for number in [write.place, UInt64(write.number)] { writer.uint(number) }
     }
+    writer.uint(UInt64(superseded.count))
+    for path in superseded {
+      writer.uint(UInt64(path.count))
+      for name in path { writer.string(name.text) }
+    }
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
+    id = try reader.value()
     position = try ConflictPosition(viewLength: reader.uint(), entryCount: reader.uint())
     record = Int(clamping: try reader.uint())
+    guard let verdict = Verdict(rawValue: try reader.uint()) else { throw .invalid("Not a verdict on a conflict") }
+    self.verdict = verdict
     let hasWinner = try reader.uint() == 1
     loser = try Write(place: reader.uint(), number: Int(clamping: reader.uint()))
     winner = try hasWinner ? Write(place: reader.uint(), number: Int(clamping: reader.uint())) : nil
+    var paths: [FieldPath] = []
+    for _ in 0..<(try reader.count()) {
+      var path = FieldPath()
+      for _ in 0..<(try reader.count()) { path.append(ExactText(try reader.string())) }
+      paths.append(path)
+    }
+    superseded = paths
   }
 }

@@ -26,7 +26,7 @@ package struct Compaction {
   package var keptWriteCount: Int {
     logs.flatMap(\.values).count { value in
       switch try? node.records.definition().operation(value) {
-      case .change, .write, .edit, .mergeEdit, .once, .program, .model(.asSeen), .model(.putVersion): true
+      case .change, .write, .edit, .mergeEdit, .once, .resolve, .program, .model(.asSeen), .model(.putVersion): true
       default: false
       }
     }

@@ -32,9 +32,9 @@ package func replaceStateFile(_ path: String, with bytes: [UInt8]) -> Bool {
 package func readStateFile(_ path: String, writtenAfter time: Int = .min, limit: Int = 2_000) -> [UInt8]? {
   guard case let file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0 else { return nil }
   defer { close(file) }
-  var (status, bytes) = (stat(), [UInt8](repeating: 0, count: limit))
-  guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mtim.tv_sec > time,
-    case let count = read(file, &bytes, bytes.count), count >= 0
-  else { return nil }
+  var status = stat()
+  guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mtim.tv_sec > time else { return nil }
+  var bytes = [UInt8](repeating: 0, count: min(limit, status.st_size))
+  guard case let count = read(file, &bytes, bytes.count), count >= 0 else { return nil }
   return Array(bytes[..<count])
 }

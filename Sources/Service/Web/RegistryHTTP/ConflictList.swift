@@ -9,16 +9,18 @@ import RegistryNode
 
 /// `GET /conflicts`. The values are read from the logs on another thread, with another connection to the store.
 struct ConflictList {
-  static let parameters = ["kind", "since", "limit"]
+  static let parameters = ["kind", "since", "limit", "open", "requests"]
 
-  private let kind: ConflictKind?
-  private let since: ConflictPosition?
+  private let selection: ConflictSelection
+  private let wantsRequests: Bool
   private let limit: Int
 
   init(_ query: Parameters) throws(Refusal) {
-    (kind, since, limit) = (
-      query["kind"].flatMap(ConflictKind.init), query["since"].flatMap { ConflictPosition($0) }, try query.limit()
-    )
+    let kind = query["kind"].flatMap(ConflictKind.init)
+    let since = query["since"].flatMap { ConflictPosition($0) }
+    selection = ConflictSelection(kind: kind, since: since, isOpen: try query.flag("open"))
+    wantsRequests = try query.flag("requests")
+    limit = try query.limit()
     if kind == nil, let text = query["kind"] { throw .badRequest("kind is refused or replaced, not \(text)") }
     if since == nil, let text = query["since"] { throw .badRequest("since is the position of a conflict, not \(text)") }
   }
@@ -32,7 +34,8 @@ struct ConflictList {
       @Sendable func response(_ store: () throws -> Corestore) -> HTTPResponse {
         do {
           let order = try StoredSignedOrder(store(), extent)
-          return .json(try index.list(in: order, kind: kind, since: since, limit: limit) { names($0) })
+          if wantsRequests { return .json(try index.requests(in: order, selection, limit: limit)) }
+          return .json(try index.list(in: order, selection, limit: limit) { names($0) })
         } catch {
           return Refusal(.unavailable, RegistryFailure.storeError, "\(error)").response
         }

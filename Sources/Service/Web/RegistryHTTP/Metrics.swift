@@ -87,6 +87,7 @@ enum Metrics {
     metrics.add(
       "conflicts_total", "Writes that were stored, and then refused, or replaced by one that had not seen them.",
       [([("kind", "refused")], status.conflicts.refused), ([("kind", "replaced")], status.conflicts.replaced)])
+    metrics.add("conflicts_open", "Lost writes that nobody has repaired or dismissed.", status.conflicts.open)
     let copies = status.live?.copies
     metrics.add("versions", "Versions of models.", copies?.versionCount ?? 0)
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)

@@ -12,6 +12,8 @@ import ToolKit
 struct ConflictInput {
   let order: any SignedOrder
   let names: NodeNames
+  /// The folder of the node's store; nil for a replayed order.
+  private var directory: String?
   /// Why the order ends before its last signed entry.
   private var doubt: String?
   /// The writes that were ignored in a replayed order.
@@ -24,6 +26,7 @@ struct ConflictInput {
     {
       guard let extent = try? StoredSignedOrder.Extent(base) else { throw noDatabase }
       (order, names) = try (StoredSignedOrder(store, extent), WriterNames(store).drawn(base.writers(), hex: hex))
+      directory = try sources.location.resolve().path
       return
     }
     var input = try GraphInput.parse([])
@@ -48,6 +51,9 @@ struct ConflictInput {
     }
     if !history.gaps.isEmpty { doubt = doubt ?? "some log entries name others that the input lacks" }
   }
+
+  /// See ``ConflictIndex/untrackedLength``.
+  var untrackedLength: UInt64 { directory.map { ConflictIndex.read(in: $0).untrackedLength } ?? 0 }
 
   /// Says what a list lacks that has come to a state.
   func warn(of gaps: ConflictGaps, since: ConflictPosition?, after state: OrderState) throws {

@@ -22,47 +22,71 @@ struct ConflictsCommand: ParsableCommand {
     help: ArgumentHelp("List only those after this position, or this length of the view.", valueName: "position"))
   var since: ConflictPosition?
 
-  @Flag(name: .customLong("requests"), help: "Print the lost writes as requests for `rpc-call --batch write`.")
+  @Flag(name: .customLong("open"), help: "List only those that nobody has repaired or dismissed.")
+  var isOpen = false
+
+  @Option(
+    name: .customLong("id"),
+    help: ArgumentHelp("Select the conflict whose id begins like this. Can be repeated.", valueName: "id"))
+  var ids: [String] = []
+
+  @Flag(
+    name: .customLong("requests"), help: "Print requests that repair the open conflicts, for `rpc-call --batch write`.")
   var requests = false
+
+  @Flag(name: .customLong("dismissals"), help: "Print requests that dismiss the open conflicts, in the same form.")
+  var dismissals = false
+
+  func validate() throws {
+    if requests, dismissals { throw ValidationError("--requests and --dismissals exclude each other") }
+    if let id = ids.first(where: { $0.count < ConflictChoice.minimumLength }) {
+      throw ValidationError("--id needs at least \(ConflictChoice.minimumLength) characters of an id, not '\(id)'")
+    }
+  }
 
   func run() throws {
     let (input, output) = (try ConflictInput(sources, hex: options.hex), Output.standard())
+    let selection = ConflictSelection(kind: kind, since: since, isOpen: isOpen || requests || dismissals)
     let finder = try ConflictFinder(input.order, since: since)
     var (gaps, counts) = (ConflictGaps(since: since), ConflictCounts())
-    var repairs = RepairRequests(input.order.view) { try output.line(Change.request($0)) }
+    var choice = ConflictChoice(ids)
+    var open: [ConflictMark] = []
     while let finding = try finder.next() {
       gaps.add(finding.gap)
-      for mark in finding.marks where mark.kind == kind ?? mark.kind && since.map({ mark.position > $0 }) != false {
+      for mark in finding.marks.filter(selection.includes) {
         guard let conflict = try finder.conflict(at: mark) else {
           gaps.add(0...mark.position.viewLength)
           continue
         }
-        if mark.kind == .refused { counts.refused += 1 } else { counts.replaced += 1 }
+        guard conflict.state == .open || !selection.isOpen else { continue }
+        let isChosen = try choice.takes(mark)
         if requests {
-          try repairs.add(conflict)
-        } else {
-          let json = try conflict.json(key: options.text) { input.names($0) }
-          try options.json ? output.line(json) : writeText(json, to: output)
+          // A repair builds on the repairs before it, also on those that are not chosen.
+          open.append(mark)
+        } else if isChosen {
+          counts.add(conflict)
+          try write(conflict, input, to: output)
         }
       }
     }
     gaps.add(finder.remainingGap)
-    try repairs.finish()
-    if !requests, !options.json, counts != ConflictCounts() {
+    if requests {
+      var repairs = RepairRequests(for: open, finder, untrackedLength: input.untrackedLength)
+      try RepairReport.write(&repairs, choice, to: output)
+      for position in repairs.missing { gaps.add(0...position.viewLength) }
+    } else if !dismissals, !options.json, counts != ConflictCounts() {
       try output.line(kind.map { "\(counts.refused + counts.replaced) \($0)" } ?? counts.text)
+      try output.line("\(counts.open) open")
     }
     try output.flush()
-    if repairs.skippedCount > 0 {
-      Messages.warning(
-        "left out \(counted(repairs.skippedCount, "call")) of programs, models or the schema, which no request can repeat"
-      )
-      Messages.hint("without --requests, the list shows their requests")
-    }
-    if repairs.droppedCount > 0 {
-      Messages.warning("left out \(counted(repairs.droppedCount, "write")) to collections that were dropped")
-      Messages.hint("without --requests, the list shows their records, which you can put into a later collection")
-    }
     try input.warn(of: gaps, since: since, after: finder.state)
+    try choice.requireAllFound(isOpen: selection.isOpen)
+  }
+
+  private func write(_ conflict: Conflict, _ input: ConflictInput, to output: Output) throws {
+    guard !dismissals else { return try output.line(conflict.dismissal) }
+    let json = try conflict.json(key: options.text) { input.names($0) }
+    try options.json ? output.line(json) : writeText(json, to: output)
   }
 
   private func writeText(_ conflict: JSON, to output: Output) throws {
@@ -82,8 +106,16 @@ struct ConflictsCommand: ParsableCommand {
       }
     }
     if let reason = conflict["reason"] { table.add("because", text(reason)) }
+    table.add("state", text(conflict["state"]) + ", id " + text(conflict["id"]))
     try table.write(to: output)
     try output.line()
+  }
+}
+
+extension ConflictCounts {
+  fileprivate mutating func add(_ conflict: Conflict) {
+    if conflict.mark.kind == .refused { refused += 1 } else { replaced += 1 }
+    if conflict.state == .open { open += 1 }
   }
 }
 

@@ -74,7 +74,7 @@ struct DatabaseEvidence {
       if (try? Definition(text: text)) != nil { isCertain = true } else { foreign += 1 }
     case .change(let change) where change.kind == .put: fitting += 1
     case .write(let changes) where !changes.isEmpty, .edit(let changes) where !changes.isEmpty: fitting += 1
-    case .model, .once, .configure: fitting += 1
+    case .model, .once, .configure, .resolve: fitting += 1
     case nil: foreign += 1
     default: (common, isConfirmed) = (common + 1, nil)
     }

@@ -55,7 +55,8 @@ extension NodeReport {
     }
     if let backup = status.live?.backup { table.add("backup", backup.text) }
     if status.conflicts != ConflictCounts() {
-      table.add("conflicts", advise(status.conflicts.text + "; `ab-linearize conflicts` lists them"))
+      let counts = "\(status.conflicts.open) open, of \(status.conflicts.text)"
+      table.add("conflicts", advise(counts + "; `ab-linearize conflicts` lists them"))
     }
     if let backup = status.clusterBackup { table.add("last snapshot", backup.text) }
     if let job = status.live?.compaction {

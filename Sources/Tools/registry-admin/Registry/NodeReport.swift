@@ -125,7 +125,7 @@ struct NodeReport {
     object["copies"] = status.live?.copies?.counts ?? .null
     object["scrub"] = status.live?.scrub?.json ?? .null
     object["backup"] = status.live?.backup?.json ?? .null
-    object["conflicts"] = status.conflicts.json
+    status.conflicts.add(to: &object)
     object["grantExpiries"] = .array(status.grantExpiries.map(\.json))
     object["clusterBackup"] = status.clusterBackup?.json ?? .null
     object["compaction"] = status.live?.compaction?.json ?? .null

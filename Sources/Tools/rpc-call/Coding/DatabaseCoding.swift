@@ -122,7 +122,16 @@ struct DatabaseCoding: MethodCoding {
     case .patch(let collection): changes = [try change(.patch, collection, json)]
     case .delete(let collection): changes = [try change(.delete, collection, json)]
     case .write:
-      for (change, item) in zip(try definition.changes(json, .blank), json["changes"]?.array ?? []) {
+      let resolution = try Resolution(json, in: definition, .blank)
+      if let resolution {
+        guard !form.isAtomic else { throw FormError("--atomic cannot join repairs or dismissals; send each by itself") }
+        guard form.isPlain || !resolution.changes.isEmpty else {
+          throw FormError("a dismissal has no records to return")
+        }
+        isRepeatable = false
+      }
+      let asked = if let resolution { resolution.changes } else { try definition.changes(json, .blank) }
+      for (change, item) in zip(asked, json["changes"]?.array ?? []) {
         do throws(FormError) { changes.append(try NamedChange(change, json: item)) } catch {
           throw error.inside("changes[\(changes.count)]")
         }

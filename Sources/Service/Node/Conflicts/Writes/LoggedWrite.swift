@@ -1,8 +1,9 @@
 package import Database
 package import Definitions
 package import HypercoreCrypto
+import JSON
 
-/// An operation on records or on the schema, taken out of a `once` or an `as-seen` around it.
+/// An operation on records or on the schema, taken out of a `once`, a `resolve` or an `as-seen` around it.
 package struct LoggedWrite {
   package let node: Checkout
   package let message: [UInt8]
@@ -11,11 +12,15 @@ package struct LoggedWrite {
   let id: WriteID?
   /// Whether an earlier write of its atomic batch has the same id.
   let isRepeat: Bool
+  /// The conflict that the write repairs.
+  let repaired: ConflictID?
 
   package static func all(in batch: [(node: Checkout, value: [UInt8]?)], _ definition: Definition) -> [LoggedWrite] {
     var (all, ids) = ([LoggedWrite](), Set<WriteID>())
     for entry in batch {
-      func add(_ message: [UInt8], seen: AsSeen? = nil, id: WriteID? = nil, isRepeat: Bool = false) {
+      func add(
+        _ message: [UInt8], seen: AsSeen? = nil, id: WriteID? = nil, isRepeat: Bool = false, repaired: ConflictID? = nil
+      ) {
         guard let operation = try? definition.operation(message),
           seen == nil || operation.modelsAtStake != nil, id == nil || operation.changesOnlyRecords
         else { return }
@@ -26,12 +31,14 @@ package struct LoggedWrite {
             let isRepeat = !ids.insert(id).inserted
             for message in write.messages { add(message, id: id, isRepeat: isRepeat) }
           }
-        case .model(.asSeen(let seen)): add(seen.message, seen: seen, id: id, isRepeat: isRepeat)
+        case .model(.asSeen(let seen)): add(seen.message, seen: seen, id: id, isRepeat: isRepeat, repaired: repaired)
+        case .resolve(let conflict, let repair) where definition.repair(in: repair) != nil:
+          add(repair, id: id, isRepeat: isRepeat, repaired: conflict)
         case .change, .write, .edit, .mergeEdit, .program, .model, .setSchema, .extend, .drop:
           all.append(
             LoggedWrite(
               node: entry.node, message: message, operation: operation, seen: seen, id: id,
-              isRepeat: isRepeat))
+              isRepeat: isRepeat, repaired: repaired))
         default: break
         }
       }
@@ -47,6 +54,12 @@ package struct LoggedWrite {
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes
     default: nil
     }
+  }
+
+  /// The names of the records or models that the operation spells out.
+  var names: [JSON] {
+    if case .model(let operation) = operation { return operation.names.map { .string($0) } }
+    return (changes ?? []).map { $0.collection.name(of: $0.value) }
   }
 
   package var isProgram: Bool { if case .program = operation { true } else { false } }
@@ -80,7 +93,9 @@ package struct LoggedWrite {
     if id != nil, try isRepeat || isDecided(in: view.signed(blocks.lowerBound)) {
       return WriteOutcome(kind: .repeated, reason: "a write with the same id came earlier, and only that one counts")
     }
-    guard changes?.contains(where: \.mayBeRefused) != false else { return WriteOutcome(kind: .applied) }
+    guard repaired != nil || changes?.contains(where: \.mayBeRefused) != false else {
+      return WriteOutcome(kind: .applied)
+    }
     if let doubt { return WriteOutcome(kind: .unknown, reason: doubt) }
     guard var refusal = try view.refusal(of: Ticket(node)) else { return WriteOutcome(kind: .applied) }
     if let id {

@@ -8,6 +8,9 @@ struct Overwrite {
 
   init(by winner: RecordEffect) { (self.winner, paths) = (winner, winner.overwritten) }
 
+  /// The same, in an order that is equal at all nodes.
+  var replacedPaths: [FieldPath] { replaced.sorted { $0.map(\.text).lexicographicallyPrecedes($1.map(\.text)) } }
+
   var isExplained: Bool { paths.allSatisfy(replaced.covers) }
 
   /// Takes the next earlier write, and returns whether it has lost its effect to the winner.

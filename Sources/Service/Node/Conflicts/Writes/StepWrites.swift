@@ -5,6 +5,7 @@ import HyperDB
 import Hyperbee
 import HypercoreCrypto
 import IndexEncoder
+import JSON
 
 /// The writes of one step of an order, and what they did to each record. All nodes number them alike.
 final class StepWrites {
@@ -14,6 +15,8 @@ final class StepWrites {
     let key: Value
     /// The writes that name it, each with its change unless only the view tells that.
     fileprivate var writes: [(number: Int, change: Change?)] = []
+
+    var name: JSON { collection.name(of: key) }
   }
 
   let step: OrderStep
@@ -67,14 +70,23 @@ final class StepWrites {
     return outcome
   }
 
+  /// Bytes that name a write in any order: its log entry, and how many writes of that entry come before it.
+  func identity(of number: Int) -> [UInt8] {
+    let entry = writes[number].node
+    let index = writes[..<number].reversed().prefix { $0.node == entry }.count
+    return prefixed(UInt64(index), prefixed(entry.length, entry.key.bytes))
+  }
+
   /// Whether a caller's write was refused or ignored, and no write with its id came first.
+  ///
+  /// A refused repair does not count. Its conflict is still open, and a second conflict could bring the write back twice.
   func isRefused(_ number: Int) throws -> Bool {
     let write = writes[number]
     func sharesID(_ other: Int) -> Bool {
       write.id != nil && writes.indices.contains(other) && writes[other].id == write.id && !writes[other].isRepeat
     }
     // The node adds all further operations of an id. Two of the kind `write` only record a refusal that it gave at once.
-    guard !write.isUpkeep, !write.isRepeat, !sharesID(number - 1) else { return false }
+    guard !write.isUpkeep, !write.isRepeat, write.repaired == nil, !sharesID(number - 1) else { return false }
     if case .write = write.operation, sharesID(number + 1), case .write = writes[number + 1].operation { return false }
     return try number < ignoredCount
       ? !write.isDecided(in: view.signed(step.before.viewLength)) : outcome(of: number).kind == .refused

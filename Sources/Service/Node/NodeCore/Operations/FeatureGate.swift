@@ -63,7 +63,7 @@ package final class FeatureGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: .drop(parent: Fixed32(), text: [], records: []))
+    try doubt(about: .resolve(ConflictID(writes: [], names: []), message: []))
   }
 
   package func doubtAboutSettings() throws -> MembersInDoubt? {
@@ -110,6 +110,7 @@ package final class FeatureGate {
       )
     case .extend: return common(.extend)
     case .drop: return common(.drop)
+    case .resolve: return common(.resolve)
     case .reindex: return common(.reindex)
     case .once: return common(.once)
     case .rewrite: return common(.rewrite)

@@ -55,7 +55,7 @@ extension NodeStatus {
       }
     }
     object["clusterBackup"] = clusterBackup?.json
-    object["conflicts"] = conflicts.json
+    conflicts.add(to: &object)
     object["grantExpiries"] = .array(grantExpiries.map(\.json))
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)

@@ -33,6 +33,7 @@ package final class ConflictWatcher: @unchecked Sendable {
   // Only the watcher's thread uses the following properties.
   private var working: ConflictIndex
   private var saved: (counts: ConflictCounts, place: UInt64)
+  private var nextSaving: UInt64 = 0
   private var logged: ConflictCounts
   private var loggedUncheckedCount = 0
   private var open: (order: StoredSignedOrder, finder: ConflictFinder)?
@@ -72,7 +73,9 @@ package final class ConflictWatcher: @unchecked Sendable {
     {
       let before = index.counts
       (round, idleCount) = (round + 1, extent == done ? idleCount + 1 : 0)
-      let retries = round % 5 == 0 && (working.hasGaps || working.place < extent.system.length)
+      // Fetched blocks and compactions leave the extent as it is.
+      let isUnfinished = working.hasGaps || working.place < extent.system.length || working.counts.open > 0
+      let retries = round % 5 == 0 && isUnfinished
       do {
         if extent != done || retries { try examine(extent, retriesGaps: retries) }
         (done, failureCount) = (extent, 0)
@@ -105,6 +108,7 @@ package final class ConflictWatcher: @unchecked Sendable {
     let finder = try open?.finder ?? working.finder(in: order)
     open = (order, finder)
     while try working.advance(finder, in: order, limit: 1_000) { publish(isSettled: false) }
+    try working.review(order)
   }
 
   /// After each 10 ms of work, sleeps a moment to see whether the node is busy, and half a second if so.
@@ -122,12 +126,13 @@ package final class ConflictWatcher: @unchecked Sendable {
     // While the thread goes through a filled gap, its counts are too low.
     guard working.place >= index.place else { return }
     published.withLock { $0 = working }
-    if working.counts != saved.counts || working.place >= saved.place + Self.savingDistance,
-      working.write(in: directory)
-    {
-      saved = (working.counts, working.place)
-    }
     let now = TransportLoop.now
+    let hasNews = working.counts != saved.counts || working.place >= saved.place + Self.savingDistance
+    if hasNews, now >= nextSaving, working.write(in: directory) {
+      saved = (working.counts, working.place)
+      // The file has the marks of all open conflicts, so a large merge makes it large.
+      nextSaving = now + working.counts.open / 20
+    }
     if isSettled || working.counts.ofMerges == logged.ofMerges { lastSettled = now }
     if working.counts.ofMerges == logged.ofMerges { logged = working.counts }
     guard isSettled || now >= lastSettled + Self.lineMilliseconds,

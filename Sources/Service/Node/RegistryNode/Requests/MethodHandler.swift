@@ -108,6 +108,7 @@ enum MethodHandler: Sendable {
           case (.changes(let changes, _), _): try batch.append(changes)
           case (.program(let program, let bytes, _), _): try batch.run(program, bytes)
           case (.model(let operation), _): try batch.append(operation)
+          case (.resolution(let resolution), _): try batch.append(resolution)
           }
         }, looksAtRecords: true)
     case .get(let collection):

@@ -37,6 +37,8 @@ package struct WriteBatch {
     var reply: JSON?
     /// Whether the call is `rename-entry`.
     var isOfEntry = false
+    /// The conflict that the call repairs.
+    var repaired: ConflictID?
 
     init(_ grant: Grant, notes: CallState? = nil, consistency: ConsistencyGuard? = nil) {
       (self.grant, self.notes, self.consistency) = (grant, notes, consistency)
@@ -51,6 +53,8 @@ package struct WriteBatch {
   let gate: FeatureGate
   /// The ids of waiting writes that have an idempotency key.
   var keyed: Set<WriteID> = []
+  /// The conflicts that waiting operations end.
+  var resolved: Set<ConflictID> = []
   var tickets = TicketSearch()
   let service: RegistryService
   /// The operations that are not in the log yet.
@@ -99,10 +103,13 @@ package struct WriteBatch {
         "no space left for the store: the rest of its disk stays for deleting and voting",
         remedy: remedyForFullDisk, isDamaged: false)
     }
-    let operations = try asked.map { try asSeen($0) }
-    let (admitted, followUps) = (
-      try operations.map(gate.admit), try operations.flatMap { try self.followUps(after: $0) }
-    )
+    var operations = try asked.map { try asSeen($0) }
+    let followUps = try operations.flatMap { try self.followUps(after: $0) }
+    if let conflict = context.repaired {
+      operations = try operations.map { .resolve(conflict, message: try $0.encoded()) }
+    }
+    let admitted = try operations.map(gate.admit)
+    let hasTicket = hasTicket || context.repaired != nil
     unread += asked
     defer {
       if hasTicket, context.hasAdded { issueTicket() }
@@ -168,8 +175,7 @@ package struct WriteBatch {
   /// Checks that the caller may write a record, whose name is the first field of its key.
   private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
     guard notes != nil || context.grant.prefixes != nil else { return }
-    let first = collection.key.first?.path.split(separator: ".") ?? []
-    try claim(first.reduce(try? collection.keyJSON(record)) { $0?[String($1)] } ?? .null)
+    try claim(collection.name(of: record))
   }
 
   func claim(_ request: WriteRequest) throws(RegistryFailure) {
@@ -178,6 +184,10 @@ package struct WriteBatch {
     // In another order, the program may change other records.
     case .program: try claim(.null)
     case .model(let operation): for name in operation.names { try claim(.string(name)) }
+    case .resolution(let resolution):
+      for name in resolution.names { try claim(name) }
+      // A person may edit a repair, so that it changes other records. Only a caller who may write all records can do that.
+      if resolution.names.isEmpty || !resolution.conflict.isAbout(resolution.names) { try claim(.null) }
     }
   }
 
@@ -187,6 +197,7 @@ package struct WriteBatch {
     guard trial == nil else { return }
     let operations = waiting
     (waiting, unread, targets, keyed) = ([], [], [], context.id.map { [$0] } ?? [])
+    resolved = []
     do {
       guard !operations.isEmpty else { return try node.base.advance() }
       let start = load == nil ? nil : node.base.local?.length
@@ -345,7 +356,7 @@ extension DatabaseOperation {
     case .change(let change): change.kind == .delete
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
-    case .program, .setSchema, .extend, .drop, .reindex, .once, .rewrite, .eraseReplies: false
+    case .program, .setSchema, .extend, .drop, .reindex, .once, .rewrite, .eraseReplies, .resolve: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers, .configure: true
     }
   }

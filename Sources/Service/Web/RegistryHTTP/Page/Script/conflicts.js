@@ -7,6 +7,8 @@
  * @property {{ name: string, request: unknown }} [operation]
  * @property {Record<string, unknown> | null} [value]
  * @typedef {object} Conflict
+ * @property {string} id
+ * @property {string} state
  * @property {string} position
  * @property {string} [collection]
  * @property {unknown} [key]
@@ -24,7 +26,8 @@ async function showConflicts() {
       ['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
     fill($('conflicts'), ...conflictSection('Replaced by a write that had not seen them', replaced),
       ...conflictSection('Stored, and then refused', refused),
-      commandBlock('Print them as requests to send again, on a node', 'ab-linearize conflicts --requests'))
+      commandBlock('Print repairs of the open conflicts, on a node', 'ab-linearize conflicts --requests'),
+      commandBlock('Print the dismissal of one conflict', 'ab-linearize conflicts --dismissals --id ID'))
     tell()
   } catch (error) {
     tell(error)
@@ -42,11 +45,11 @@ const conflictSection = (title, { conflicts, more, gaps }) => [
 ]
 
 /** @param {Conflict} conflict */
-function conflictCard({ position, collection, key, outcome, reason, lost, winner }) {
+function conflictCard({ id, state, position, collection, key, outcome, reason, lost, winner }) {
   const { name, request } = lost.operation || { name: 'write', request: null }
   return make('section', { className: 'card' },
     make('strong', {}, foreign(collection ? collection + ' ' + JSON.stringify(key) : name)),
-    make('p', { className: 'soft small' }, 'Position ' + position,
+    make('p', { className: 'soft small' }, make('strong', {}, state), ` · ${id} · position ${position}`,
       !winner && foreign(` · ${lost.entry} was ${outcome}: ${reason}`)),
     winner ? bothValues(lost, winner) : make('code', {}, JSON.stringify(request)))
 }

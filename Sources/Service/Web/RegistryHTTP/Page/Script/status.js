@@ -28,6 +28,7 @@
  * @property {number} [freeBytes]
  * @property {{ database: number, files: number, uploads: number, trash: number | null }} [space]
  * @property {{ refused: number, replaced: number }} [conflicts]
+ * @property {number} [openConflicts]
  * @property {unknown} [copies]
  */
 
@@ -113,7 +114,7 @@ function showStatus() {
     const count = shown && recordCount(shown)
     if (shown && count !== null) parts.push(counted(count, shown.noun, shown.nouns))
     const lostCount = state.conflicts ? state.conflicts.refused + state.conflicts.replaced : 0
-    fill($('to-conflicts'), counted(lostCount, 'conflict'))
+    fill($('to-conflicts'), `${counted(lostCount, 'conflict')}, ${state.openConflicts || 0} open`)
     $('to-conflicts').hidden = !lostCount
     const upCount = state.nodes.filter((node) => node.presence === 'up' || node === ownNode(state)).length
     if (state.nodes.length > 1) parts.push(upCount + ' of ' + state.nodes.length + ' nodes up')

@@ -1,12 +1,13 @@
 package import ByteCoding
+import Database
 import HypercoreCrypto
 package import NodeCore
 
-/// What a node has found in its signed order: the number of all conflicts, and the marks of the newest.
+/// What a node has found in its signed order: the number of all conflicts, and the marks of the newest and of the open ones.
 ///
-/// The file `conflicts` of a store has its encoding, and then a hash of that. Losing it is safe: the node finds all
+/// The file `conflict-index` of a store has its encoding, and then a hash of that. Losing it is safe: the node finds all
 /// conflicts again that its history still has.
-package struct ConflictIndex: Equatable, Sendable {
+package struct ConflictIndex: Sendable {
   /// A part of the order that was not stored when the node came to it.
   struct Gap: Equatable {
     /// The index before the gap, from where the node can go through the order again.
@@ -16,14 +17,23 @@ package struct ConflictIndex: Equatable, Sendable {
     var lengths: ClosedRange<UInt64>
   }
 
-  package private(set) var counts = ConflictCounts()
+  /// The counts, except that of the open conflicts.
+  private var found = ConflictCounts()
   /// The place up to which the order was examined, and the length of the view there.
   package private(set) var place: UInt64 = 0
   private(set) var viewLength: UInt64 = 0
   private var hash: Fixed32?
   /// By kind, so that the refusals of a job queue do not push the replaced writes out.
   private(set) var marks: [ConflictKind: [ConflictMark]] = [:]
+  private(set) var open: [ConflictID: ConflictMark] = [:]
   private(set) var gaps: [Gap] = []
+  /// The length of the view up to which a release before 0.6.0 had listed the conflicts. Such a release did not record
+  /// repairs, so an open conflict up to here may have been repaired.
+  package private(set) var untrackedLength: UInt64 = 0
+  /// The place up to which that release had counted the conflicts. The node goes through them again to find the open ones.
+  private var countedPlace: UInt64 = 0
+  /// The view as it was when ``review(_:)`` last ran. It is not in the file.
+  private var reviewed: (lastEnded: [UInt8]?, compactedLength: UInt64)?
   /// How many steps had not seen writes that a compaction has erased. It is not in the file.
   package private(set) var uncheckedCount = 0
 
@@ -33,9 +43,15 @@ package struct ConflictIndex: Equatable, Sendable {
 
   package init() {}
 
+  package var counts: ConflictCounts {
+    var counts = found
+    counts.open = UInt64(open.count)
+    return counts
+  }
+
   /// Whether an order goes on from this index. It does not after a restore, or after signed writes were given up.
   package func fits(_ order: StoredSignedOrder) -> Bool {
-    place <= order.end && (hash == nil || order.hash(at: place) ?? hash == hash)
+    max(place, countedPlace) <= order.end && (hash == nil || order.hash(at: place) ?? hash == hash)
   }
 
   /// A finder that goes on from here, also if a compaction has deleted this state.
@@ -56,17 +72,35 @@ package struct ConflictIndex: Equatable, Sendable {
         if let last = gaps.last?.lengths, last.overlaps(lengths) || gaps.count == Self.gapCount {
           gaps[gaps.count - 1].lengths = last.lowerBound...max(last.upperBound, lengths.upperBound)
         } else {
-          gaps.append(Gap(place: place, counts: counts, missingPlace: finding.missingPlace, lengths: lengths))
+          gaps.append(Gap(place: place, counts: found, missingPlace: finding.missingPlace, lengths: lengths))
         }
       }
       for mark in finding.marks {
         marks[mark.kind, default: []].append(mark)
-        if mark.kind == .refused { counts.refused += 1 } else { counts.replaced += 1 }
-        if finding.isMerge { counts.ofMerges += 1 }
+        // A node that has joined late may still lack the note. Reading it must not throw between two marks of a step.
+        let state = try? mark.state(in: order.view)
+        if state == nil { reviewed = nil }
+        if state ?? .open == .open { open[mark.id] = mark }
+        guard mark.place >= countedPlace else { continue }
+        if mark.kind == .refused { found.refused += 1 } else { found.replaced += 1 }
+        if finding.isMerge { found.ofMerges += 1 }
       }
       (place, viewLength) = (finder.state.place, finder.state.viewLength)
     }
     return true
+  }
+
+  /// Takes the conflicts out of the open ones that have ended, or whose history a compaction has deleted.
+  package mutating func review(_ order: StoredSignedOrder) throws {
+    guard !open.isEmpty else { return }
+    let now = (lastEnded: try order.view.lastEndedConflict(), compactedLength: order.compactedLength)
+    if reviewed?.compactedLength != now.compactedLength {
+      open = try open.filter { try !order.isCompacted($0.value.loser.place) }
+    }
+    if reviewed == nil || reviewed?.lastEnded != now.lastEnded {
+      open = try open.filter { try order.view.end(of: $0.key) == nil }
+    }
+    reviewed = now
   }
 
   package var hasGaps: Bool { !gaps.isEmpty }
@@ -75,12 +109,13 @@ package struct ConflictIndex: Equatable, Sendable {
   package func beforeFilledGap(in order: StoredSignedOrder) throws -> ConflictIndex? {
     for (number, gap) in gaps.enumerated() {
       var earlier = self
-      (earlier.place, earlier.viewLength, earlier.counts) = (gap.place, gap.lengths.lowerBound, gap.counts)
+      (earlier.place, earlier.viewLength, earlier.found) = (gap.place, gap.lengths.lowerBound, gap.counts)
       // The first test is quick, while the second may read all that the step had missed.
       guard try ifStored({ try order.step(after: order.state(atMost: gap.missingPlace)) }) != nil,
         let finding = try earlier.finder(in: order).next(), finding.gap == nil
       else { continue }
       (earlier.gaps, earlier.marks) = (Array(gaps[..<number]), marks.mapValues { $0.filter { $0.place < gap.place } })
+      earlier.open = open.filter { $0.value.place < gap.place }
       earlier.hash = order.hash(at: gap.place)
       return earlier
     }
@@ -88,10 +123,22 @@ package struct ConflictIndex: Equatable, Sendable {
   }
 
   package static func read(in directory: String) -> Self {
-    guard let bytes = readStateFile(directory + ConflictCounts.file, limit: 256 << 10),
-      case let body = Array(bytes.dropLast(32)), bytes.suffix(32).elementsEqual(Blake2b.hash(body).bytes)
-    else { return Self() }
-    return (try? Self(decoding: body)) ?? Self()
+    func body(of file: String) -> [UInt8]? {
+      guard let bytes = readStateFile(directory + file, limit: 1 << 30) else { return nil }
+      let body = Array(bytes.dropLast(32))
+      return bytes.suffix(32).elementsEqual(Blake2b.hash(body).bytes) ? body : nil
+    }
+    // A node makes a damaged file again.
+    if let body = body(of: ConflictCounts.file), let index = try? Self(decoding: body) { return index }
+    return body(of: ConflictCounts.earlierFile).flatMap { try? Self(earlier: $0) } ?? Self()
+  }
+
+  /// Begins anew, with the counts from the file of an earlier release.
+  private init(earlier bytes: [UInt8]) throws {
+    var reader = Reader(bytes.span.bytes)
+    found = try ConflictCounts(earlier: &reader)
+    countedPlace = try reader.uint()
+    untrackedLength = try reader.uint()
   }
 
   package func write(in directory: String) -> Bool {
@@ -103,9 +150,10 @@ package struct ConflictIndex: Equatable, Sendable {
 extension ConflictIndex: CompactCodable {
   package func encode(into writer: inout Writer) {
     writer.value(counts)
-    for number in [place, viewLength] { writer.uint(number) }
+    for number in [place, viewLength, countedPlace, untrackedLength] { writer.uint(number) }
     writer.fixed32(hash ?? Fixed32())
     writer.array(ConflictKind.allCases.flatMap { marks[$0] ?? [] })
+    writer.array(Array(open.values))
     writer.uint(UInt64(gaps.count))
     for gap in gaps {
       writer.value(gap.counts)
@@ -116,11 +164,18 @@ extension ConflictIndex: CompactCodable {
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
-    (counts, place, viewLength, hash) = try (reader.value(), reader.uint(), reader.uint(), reader.fixed32())
+    found = try reader.value()
+    (place, viewLength) = try (reader.uint(), reader.uint())
+    (countedPlace, untrackedLength) = try (reader.uint(), reader.uint())
+    hash = try reader.fixed32()
     if hash == Fixed32() { hash = nil }
     for _ in 0..<(try reader.count()) {
       let mark: ConflictMark = try reader.value()
       marks[mark.kind, default: []].append(mark)
+    }
+    for _ in 0..<(try reader.count()) {
+      let mark: ConflictMark = try reader.value()
+      open[mark.id] = mark
     }
     for _ in 0..<(try reader.count()) {
       let counts: ConflictCounts = try reader.value()

@@ -1,0 +1,104 @@
+import CompactEncoding
+package import JSON
+package import SchemaJSON
+
+/// A request of the method `write` that ends a conflict: a repair or a dismissal (docs/reference/conflicts.md).
+///
+/// The id of the conflict stands inside the changes, and not beside them. Earlier releases of `rpc-call` drop an unknown
+/// member of a request, and would send a repair as a plain write; they refuse an unknown member of a change.
+package struct Resolution: Sendable {
+  package let conflict: ConflictID
+  /// The changes that bring the lost write back. A dismissal has none.
+  package let changes: [Change]
+  /// The names of the records that the request is about.
+  package let names: [JSON]
+
+  private static let repairs = "repairs"
+  private static let asPatch = "asPatch"
+  private static let dismiss = "dismiss"
+
+  /// The request that repairs a conflict by some changes.
+  package static func repair(of conflict: ConflictID, by changes: [Change]) throws -> JSON {
+    ["changes": .array(try changes.map { .object(try item($0, conflict)) })]
+  }
+
+  /// The request that repairs a conflict by a patch.
+  ///
+  /// Programs that read these requests expect a conditional put. So the request shows that put, and has the patch beside it.
+  package static func repair(of conflict: ConflictID, by patch: Change, shownAs put: Change) throws -> JSON {
+    var item = try item(put, conflict)
+    item[asPatch] = try patch.patchJSON()
+    return ["changes": [.object(item)]]
+  }
+
+  package static func dismissal(of conflict: ConflictID, names: [JSON]) -> JSON {
+    ["changes": [[dismiss: .string("\(conflict)"), "names": .array(names)]]]
+  }
+
+  private static func item(_ change: Change, _ conflict: ConflictID) throws -> JSONObject {
+    var item = try change.json().object ?? JSONObject()
+    item[repairs] = .string("\(conflict)")
+    return item
+  }
+}
+
+extension Resolution {
+  /// Reads a request of `write`; nil if the request names no conflict.
+  package init?(_ json: JSON, in definition: Definition, _ stamp: Stamp) throws(FormError) {
+    guard var request = json.object, let items = request["changes"]?.array else { return nil }
+    if items.contains(where: { $0[Self.dismiss] != .none }) {
+      guard items.count == 1, request.count == 1 else { throw FormError("a dismissal needs a request of its own") }
+      do { try self.init(dismissal: items[0]) } catch { throw error.inside("changes[0]") }
+      return
+    }
+    guard let named = items.lazy.compactMap({ $0[Self.repairs] }).first else { return nil }
+    guard items.allSatisfy({ $0[Self.repairs] == named }) else {
+      throw FormError("all changes of a repair must name the same conflict in repairs")
+    }
+    request["changes"] = .array(items.map(Self.plain))
+    var changes = try definition.changes(.object(request), stamp)
+    for (index, item) in items.enumerated() {
+      guard let patch = item[Self.asPatch] else { continue }
+      do { changes[index] = try Self.patch(patch, shownAs: changes[index]) } catch {
+        throw error.inside(Self.asPatch).inside("changes[\(index)]")
+      }
+    }
+    self.init(
+      conflict: try Self.id(named), changes: changes, names: changes.map { $0.collection.name(of: $0.value) })
+  }
+
+  private init(dismissal item: JSON) throws(FormError) {
+    let members = try item.members([Self.dismiss, "names"])
+    let conflict = try Self.id(members[Self.dismiss] ?? .null)
+    guard let names = members["names"]?.array, conflict.isAbout(names) else {
+      throw FormError("the id and the names do not belong together; `ab-linearize conflicts --dismissals` prints both")
+    }
+    self.init(conflict: conflict, changes: [], names: names)
+  }
+
+  private static func id(_ json: JSON) throws(FormError) -> ConflictID {
+    guard let id = json.string.flatMap({ ConflictID($0) }) else {
+      throw FormError("expected the id of a conflict, which has 32 hex digits; found \(json)")
+    }
+    return id
+  }
+
+  private static func plain(_ item: JSON) -> JSON {
+    guard var object = item.object else { return item }
+    object[repairs] = .none
+    object[asPatch] = .none
+    return .object(object)
+  }
+
+  /// Reads the patch that replaces a put. The two must agree, or else a person's edit of the put would be ignored.
+  private static func patch(_ json: JSON, shownAs put: Change) throws(FormError) -> Change {
+    let collection = put.collection
+    let patch = try collection.patch(json)
+    guard put.kind == .put, case .unchanged(let read) = put.condition, (try? patch.target() == put.target()) == true,
+      let patched = try? patch.patching(read), (try? collection.bytes(patched) == collection.bytes(put.value)) == true
+    else {
+      throw FormError("this patch does not turn ifUnchanged into the record; to send an edited record, remove asPatch")
+    }
+    return patch
+  }
+}

@@ -1,0 +1,30 @@
+package import JSON
+
+/// What can be done about an open conflict.
+package enum RepairAdvice {
+  /// Why a conflict gets no request, and is left to a person.
+  package enum Reason: String, Error {
+    case laterWork, secondCreation, unseenWork, unknownOutcome, doesNotFit, alreadyThere
+    case sentAgain, earlierRelease, notAboutRecords, dropped
+
+    package var text: String {
+      switch self {
+      case .laterWork: "later work has changed the record, and the lost write would erase that work"
+      case .secondCreation: "two nodes have both created a record with this key; one of the records needs another key"
+      case .unseenWork: "the write would overwrite changes that its node had not seen"
+      case .unknownOutcome: "this node cannot tell whether the write had held at its own node"
+      case .doesNotFit: "the lost change does not fit the present record: a condition fails, or a sum is out of range"
+      case .alreadyThere: "the record already has the lost values"
+      case .sentAgain: "its caller has sent the write again"
+      case .earlierRelease:
+        "the record has changed since, perhaps by a repair with an earlier release, which did not record repairs"
+      case .notAboutRecords: "no request can repeat a call of a program, or a change of a model or of the schema"
+      case .dropped: "the collection was dropped"
+      }
+    }
+  }
+
+  /// A request of the method `write`. It leaves out the named fields of the lost write, since later work has changed them.
+  case request(JSON, without: [String])
+  case left(Reason)
+}

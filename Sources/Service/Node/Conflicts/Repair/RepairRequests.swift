@@ -1,0 +1,164 @@
+import CompactEncoding
+import Database
+import JSON
+
+/// Turns open conflicts into requests of the method `write`, one for each conflict (docs/reference/conflicts.md).
+///
+/// Each request is made for the records as the requests before it leave them. So all requests hold if they are sent in this
+/// order, and none erases work that came after the lost write was lost.
+package struct RepairRequests {
+  private typealias Reason = RepairAdvice.Reason
+
+  /// The conflicts that were passed over, since their writes are not stored any more.
+  package private(set) var missing: [ConflictPosition] = []
+  private let finder: ConflictFinder
+  private let untrackedLength: UInt64
+  private var marks: ArraySlice<ConflictMark>
+  /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
+  private var expected: [[UInt8]: Value?] = [:]
+
+  private var view: DatabaseView { finder.cache.order.view }
+
+  /// - Parameters:
+  ///   - marks: those of open conflicts, in any order.
+  ///   - untrackedLength: see ``ConflictIndex/untrackedLength``.
+  package init(for marks: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64 = 0) {
+    self.finder = finder
+    self.untrackedLength = untrackedLength
+    // A refused write that holds now would count as later work for a replaced one, so the refused writes come last.
+    let sorted = marks.sorted { $0.rank < $1.rank }
+    self.marks = (sorted.filter { $0.kind == .replaced } + sorted.filter { $0.kind == .refused })[...]
+  }
+
+  package var isAtEnd: Bool { marks.isEmpty }
+
+  /// The next conflict, and what can be done about it.
+  package mutating func next() throws -> (conflict: Conflict, advice: RepairAdvice)? {
+    while let mark = marks.popFirst() {
+      if let conflict = try finder.conflict(at: mark), let advice = try ifStored({ try advise(on: conflict) }) {
+        return (conflict, advice)
+      }
+      missing.append(mark.position)
+    }
+    return nil
+  }
+
+  private mutating func advise(on conflict: Conflict) throws -> RepairAdvice {
+    do {
+      switch conflict.cause {
+      case .replaced(let record, let loser, let winner):
+        try requireRepairable(conflict, [Change(.delete, record.collection, record.key)])
+        return try restore(loser, over: winner, in: record, conflict.mark)
+      case .refused(let outcome):
+        guard let changes = conflict.write.changes else { return .left(.notAboutRecords) }
+        try requireRepairable(conflict, changes)
+        if outcome.kind == .ignored, try conflict.write.isDecided(in: view) { return .left(.sentAgain) }
+        return try resend(changes, conflict.mark)
+      }
+    } catch let reason as Reason {
+      return .left(reason)
+    }
+  }
+
+  /// Throws the reasons that do not depend on the kind of the conflict.
+  private func requireRepairable(_ conflict: Conflict, _ changes: [Change]) throws {
+    if changes.contains(where: \.collection.isDropped) { throw Reason.dropped }
+    switch conflict.mark.verdict {
+    case .lost: break
+    case .secondCreation: throw Reason.secondCreation
+    case .overwritesUnseenWork: throw Reason.unseenWork
+    case .unknownAtItsNode, .refusedAtItsNode: throw Reason.unknownOutcome
+    }
+    let isUntracked = conflict.mark.position.viewLength <= untrackedLength
+    if isUntracked, try changes.contains(where: { try hasChanged([[]], of: $0, since: conflict.mark) }) {
+      throw Reason.earlierRelease
+    }
+  }
+
+  // MARK: Replaced writes
+
+  private mutating func restore(
+    _ loser: RecordEffect, over winner: RecordEffect, in record: StepWrites.Record, _ mark: ConflictMark
+  ) throws -> RepairAdvice {
+    let collection = record.collection
+    let stored: Value? = try view.get(collection, record.key)
+    let present: Value? = expected[record.target] ?? stored
+    guard let present, !loser.after.isNull else {
+      // The lost write is a deletion, or the record is gone. Either way, only the whole record can come back.
+      if present == .none, loser.after.isNull { throw Reason.alreadyThere }
+      guard try collection.storedJSON(present) == winner.after else { throw Reason.laterWork }
+      let wanted: Value? = try loser.after.isNull ? .none : .some(collection.record(loser.after))
+      expected[record.target] = .some(wanted)
+      let change = Change(restoring: wanted, over: present, in: collection)
+      return .request(try Resolution.repair(of: mark.id, by: [change]), without: [])
+    }
+    // If the winner has deleted the record, the record is later work, or else the repair of the write before the lost one.
+    let baseline: JSON? = !winner.after.isNull ? .some(winner.after) : stored == .none ? .some(loser.before) : .none
+    var paths = RecordEffect.overlap(loser.changed, winner.overwritten)
+    if loser.isWhole && winner.isWhole {
+      paths = RecordEffect.differences(
+        loser.after, baseline.flatMap(\.object).map(JSON.object) ?? .object(JSONObject()))
+    }
+    // The writes between the two have conflicts of their own.
+    paths.removeAll(where: Set(mark.superseded).covers)
+    let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
+    expected[record.target] = .some(.some(repair.result))
+    let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
+    return .request(try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), without: repair.sparedFields)
+  }
+
+  // MARK: Refused writes
+
+  /// Sends a transaction again with its own conditions. A change that overwrites without looking gets a condition.
+  private mutating func resend(_ asked: [Change], _ mark: ConflictMark) throws -> RepairAdvice {
+    var changes = asked
+    var results: [[UInt8]: Value?] = [:]
+    var holds = true
+    for (index, change) in asked.enumerated() {
+      if try hasChanged(change.blindPaths, of: change, since: mark) { throw Reason.laterWork }
+      // A creation would undo the later deletion of the record that was in its way.
+      if case .absent = change.condition, try hasChanged([[]], of: change, since: mark) {
+        throw try record(of: change, at: mark) == .none ? Reason.laterWork : .secondCreation
+      }
+      let target = try change.target()
+      let present: Value? = try expected[target] ?? view.get(change.collection, change.value)
+      // A patch of a missing record is refused in any case.
+      if !change.blindPaths.isEmpty, change.kind != .patch || present != .none {
+        changes[index].condition = .init(present)
+      }
+      if let result = try changes[index].result(on: present) { results[target] = .some(result) } else { holds = false }
+    }
+    if holds { expected.merge(results) { $1 } }
+    return .request(try Resolution.repair(of: mark.id, by: changes), without: [])
+  }
+
+  /// The record of a change, as it was after the order had decided a conflict.
+  private func record(of change: Change, at mark: ConflictMark) throws -> Value? {
+    try view.signed(mark.position.viewLength).get(change.collection, change.value)
+  }
+
+  private func hasChanged(_ paths: [FieldPath], of change: Change, since mark: ConflictMark) throws -> Bool {
+    guard !paths.isEmpty else { return false }
+    let then = try change.collection.storedJSON(record(of: change, at: mark))
+    let now = try change.collection.storedJSON(view.get(change.collection, change.value))
+    return paths.contains { then.member(at: $0) != now.member(at: $0) }
+  }
+}
+
+extension Change {
+  /// What the change makes of a record. The outer nil stands for a refusal, and the inner nil for no record.
+  fileprivate func result(on record: Value?) throws -> Value?? {
+    switch condition {
+    case nil: break
+    case .absent: if record != .none { return .none }
+    case .unchanged(let read): if try collection.storedJSON(record) != collection.storedJSON(read) { return .none }
+    }
+    switch kind {
+    case .put: return .some(.some(value))
+    case .delete: return .some(.none)
+    case .patch:
+      guard let record, let patched = try? patching(record) else { return .none }
+      return .some(.some(patched))
+    }
+  }
+}

@@ -1,0 +1,183 @@
+import Autobase
+import Conflicts
+import JSON
+import Registry
+import RegistryNode
+import TestSupport
+import Testing
+
+/// Repairs after random partitions. Each sum adds another power of 4, so a digit of the total tells how often that sum was counted.
+@Suite struct RepairTests {
+  private static let schema = """
+    {"namespace": "test",
+     "types": [{"name": "row", "fields": [
+       {"name": "id", "type": "uint", "required": true}, {"name": "total", "type": "uint"}, {"name": "label", "type": "uint"}]}],
+     "collections": [{"name": "row", "schema": "@test/row", "key": ["id"]}]}
+    """
+
+  private final class Sites {
+    static let ids: ClosedRange<Int64> = 1...3
+    /// The digits for sums. Above them, each value that is put or set has a number of its own.
+    static let digitCount: Int64 = 21
+
+    let cluster: MemoryCluster
+    private var random: SeededGenerator
+    private var usedDigits: [Int64: Int64] = [:]
+    private var lastNumber: Int64 = 0
+
+    init(seed: UInt64) throws {
+      let rows = try Definition(Description(JSON(parsing: schema), name: "test.json"), after: nil)
+      cluster = try MemoryCluster(seed: seed, of: rows, count: 3)
+      random = SeededGenerator(seed: seed)
+      for id in Self.ids { cluster.call(at: 0, "put-row", ["id": .integer(id)]) }
+      try cluster.settle()
+      cluster.latencyMilliseconds = 5
+    }
+
+    func below(_ count: Int) -> Int { Int(random.next() % UInt64(count)) }
+
+    private func number() -> Int64 {
+      lastNumber += 1
+      return lastNumber
+    }
+
+    /// A patch that adds a new sum, or else sets a new label.
+    func patch(_ id: Int64, isSum: Bool) -> JSON {
+      let digit = usedDigits[id] ?? 0
+      guard isSum, digit < Self.digitCount else { return ["id": .integer(id), "label": .integer(number())] }
+      usedDigits[id] = digit + 1
+      return ["id": .integer(id), "total": ["add": .integer(1 << (2 * digit))]]
+    }
+
+    func randomWrite() -> (String, JSON) {
+      let id = Int64(1 + below(Self.ids.count))
+      let total = JSON.integer(number() << (2 * Self.digitCount))
+      return switch below(12) {
+      case 0: ("delete-row", ["id": .integer(id)])
+      case 1, 2: ("put-row", ["id": .integer(id), "total": total, "label": .integer(number())])
+      case 3, 4, 5: ("patch-row", ["id": .integer(id), "total": total])
+      case let choice: ("patch-row", patch(id, isSum: choice > 7))
+      }
+    }
+
+    func meet() throws {
+      try cluster.split()
+      cluster.connectAll()
+      try cluster.run(5_000)
+      try cluster.settle()
+    }
+
+    func order(at number: Int) throws -> StoredSignedOrder {
+      let node = cluster.members[number].node
+      return try StoredSignedOrder(node.store, .init(node.base))
+    }
+
+    func conflicts(at number: Int) throws -> [JSON] {
+      let list = try ConflictIndex().list(in: order(at: number), ConflictSelection(), limit: 1_000) { "\($0)" }
+      try #require(list["gaps"] == [])
+      return try #require(list["conflicts"]?.array)
+    }
+
+    func advice(at number: Int) throws -> (requests: [JSON], left: [JSON]) {
+      let answer = try ConflictIndex().requests(in: order(at: number), ConflictSelection(), limit: 1_000)
+      return (try #require(answer["requests"]?.array), try #require(answer["left"]?.array))
+    }
+
+    @discardableResult
+    func send(_ requests: [JSON], at number: Int) -> [JSON] { cluster.call(at: number, requests.map { ("write", $0) }) }
+
+    func row(_ id: JSON?) -> JSON { cluster.call(at: 0, "get-row", ["id": id ?? .null]) }
+
+    /// How often the sum of a patch is in its record; nil for another write.
+    func count(of patch: JSON?) -> Int64? {
+      patch?["total"]?["add"]?.integer.map { (row(patch?["id"])["total"]?.integer ?? 0) / $0 % 4 }
+    }
+
+    func expectNoSumTwice() {
+      for id in Self.ids {
+        let total = row(.integer(id))["total"]?.integer ?? 0
+        #expect((0..<Self.digitCount).allSatisfy { total >> (2 * $0) % 4 <= 1 }, "\(String(total, radix: 4))")
+      }
+    }
+  }
+
+  @Test(arguments: 1...10 as ClosedRange<UInt64>) func repairsCountEachSumOnceAndSpareLaterWork(seed: UInt64) throws {
+    let sites = try Sites(seed: seed)
+    let cluster = sites.cluster
+    var printed: [JSON] = []
+    var repairedIDs: Set<JSON> = []
+    for round in 0..<4 {
+      try cluster.split()
+      cluster.connect(round % 3, (round + 1) % 3)
+      // Both sides send all requests that were ever printed, so some repairs are lost in turn.
+      for number in 0..<3 { sites.send(printed, at: number) }
+      for _ in 0..<12 {
+        cluster.call(at: sites.below(3), [sites.randomWrite()])
+        try cluster.run(UInt64(sites.below(30)))
+      }
+      try sites.meet()
+      sites.expectNoSumTwice()
+      printed += try sites.advice(at: sites.below(3)).requests
+      guard round != 1 else { continue }
+      repairedIDs = try Set(sites.conflicts(at: 0).filter { $0["state"] == "repaired" }.compactMap { $0["id"] })
+
+      var later: [(patch: JSON, ticket: Ticket)] = []
+      func work() {
+        let patch = sites.patch(Int64(1 + sites.below(3)), isSum: sites.below(2) == 0)
+        if let ticket = try? Ticket(cluster.call(at: 2, "patch-row", patch)) { later.append((patch, ticket)) }
+      }
+      for number in 0..<2 {
+        work()
+        try cluster.run(UInt64(sites.below(200)))
+        let requests = try sites.advice(at: number).requests
+        work()
+        sites.send(requests, at: number)
+        sites.send(requests, at: 1 - number)
+      }
+      try cluster.settle()
+      sites.expectNoSumTwice()
+
+      let held = try later.filter { try cluster.members[0].node.records.refusal(of: $0.ticket) == nil }.map(\.patch)
+      for patch in held where patch["total"] != .none { #expect(sites.count(of: patch) == 1, "\(patch)") }
+      for (id, patches) in Dictionary(grouping: held.filter { $0["label"] != .none }, by: { $0["id"] }) {
+        #expect(sites.row(id)["label"] == patches.last?["label"])
+      }
+      for conflict in try sites.conflicts(at: 0)
+      where conflict["state"] == "repaired" && conflict["kind"] == "replaced" {
+        guard let id = conflict["id"], !repairedIDs.contains(id), !sites.row(conflict["key"]?["id"]).isNull else {
+          continue
+        }
+        #expect(sites.count(of: conflict["lost"]?["operation"]?["request"]) ?? 1 == 1, "\(conflict)")
+      }
+    }
+
+    // Without further writes, each request holds, unless its own condition keeps refusing it.
+    for _ in 0..<2 {
+      sites.send(try sites.advice(at: 0).requests, at: 0)
+      try cluster.settle()
+    }
+    sites.expectNoSumTwice()
+    let (requests, left) = try sites.advice(at: 1)
+    let all = try sites.conflicts(at: 0)
+    let refusedIDs = Set(all.filter { $0["kind"] == "refused" }.map { $0["id"] })
+    let requestedIDs = requests.map { $0["changes"]?[0]?["repairs"] }
+    #expect(sites.send(requests, at: 1).allSatisfy { $0 == "CONDITION_FAILED" })
+    #expect(requestedIDs.allSatisfy(refusedIDs.contains))
+    #expect(Set(all.filter { $0["state"] == "open" }.map { $0["id"] }) == Set(requestedIDs + left.map { $0["id"] }))
+    #expect(all.contains { $0["state"] == "repaired" })
+    #expect(Set(all.map { $0["id"] }).count == all.count)
+    for number in 1..<3 { #expect(try sites.conflicts(at: number) == all) }
+
+    // An index that has counted the open conflicts notices their dismissal, also after a restart.
+    var index = ConflictIndex()
+    let before = try sites.order(at: 0)
+    _ = try index.advance(index.finder(in: before), in: before, limit: .max)
+    let dismissals = all.compactMap { $0["dismissal"] }
+    #expect(index.counts.open == dismissals.count)
+    sites.send(dismissals.dropFirst().map(\.self), at: 2)
+    try cluster.settle()
+    index = try ConflictIndex(decoding: index.encoded())
+    try index.review(sites.order(at: 0))
+    #expect(index.counts.open == min(1, dismissals.count))
+  }
+}
