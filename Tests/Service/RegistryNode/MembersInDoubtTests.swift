@@ -125,6 +125,12 @@ import Testing
     #expect(try isRefused())
     joiner.operations = RegistryOperation.ids
     #expect(try !isRefused())
+
+    // The same holds for a release that would skip the end of a conflict.
+    joiner.operations = RegistryOperation.ids.filter { $0 != DatabaseOperation.Common.resolve.rawValue }
+    #expect(try !isRefused())
+    try node.base.append(DatabaseOperation.resolve(ConflictID(writes: [], names: []), message: []).encoded())
+    #expect(try isRefused())
   }
 
   @Test func serviceRefusesOperationsInDoubt() throws {

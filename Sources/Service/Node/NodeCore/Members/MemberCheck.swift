@@ -115,6 +115,9 @@ package struct MemberCheck {
     if definition.isRegistry, definition.isChanged, lacks(.extend) {
       return MemberRefusal(.tooOld(for: "an extended registry"), key)
     }
+    if lacks(.resolve), try node.records.lastEndedConflict() != nil {
+      return MemberRefusal(.tooOld(for: "a database with a repaired or dismissed conflict"), key)
+    }
     guard !definition.droppedCollections.isEmpty, lacks(.drop) else { return nil }
     return MemberRefusal(.tooOld(for: "a database with a dropped collection"), key)
   }
