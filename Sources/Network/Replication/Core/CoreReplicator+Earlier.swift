@@ -69,7 +69,7 @@ extension CoreReplicator {
         continue
       }
       // A peer that lacks earlier blocks cannot prove an upgrade that begins among them.
-      let isPlain = state.prologueLength == 0 && (block == start || peer.have.contiguous < start)
+      let isPlain = state.prologueLength == 0 && (block == start || peer.have.contiguous <= start)
       guard try isPlain || log.hasRoots(of: start) else { return nil }
       return (peer, block, isPlain ? 0 : start, length)
     }

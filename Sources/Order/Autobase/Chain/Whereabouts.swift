@@ -1,6 +1,7 @@
 import AutobaseOrder
 package import ByteCoding
 import Corestore
+import Hyperbee
 import Hypercore
 
 /// The proofs of where a base is, and of where its peers are. None is checked twice.
@@ -64,11 +65,21 @@ final class Whereabouts {
         earliest = cuts
         continue
       }
-      let reachesKnownCut = state.length > known.last?.state ?? 0
       let isEarlier = cuts.reversed().lexicographicallyPrecedes(known.reversed()) { $0.start < $1.start }
-      if reachesKnownCut, isEarlier { earliest = cuts }
+      if isEarlier, reaches(known, from: state) { earliest = cuts }
     }
     return earliest
+  }
+
+  /// Whether each view of a peer's state reaches its cut. A node that has adopted cuts may have none for the system view, so
+  /// that view alone does not tell.
+  private static func reaches(_ cuts: [Cut], from state: Excerpt) -> Bool {
+    guard state.length > cuts.last?.state ?? 0 else { return false }
+    // The state of an encrypted base cannot be read, and such a base has no cuts.
+    guard let block = try? Hyperbee(state).get(sequence: state.length - 1).value,
+      let info = try? SystemInfo(decoding: block)
+    else { return true }
+    return zip(info.views, cuts).allSatisfy { $0.length >= $1.state }
   }
 
   /// Whether a peer has all that the base lacks of a core's state, so that it can fetch that before it moves there. Nil if no peer

@@ -1,9 +1,11 @@
+import AutobaseOrder
 import ByteCoding
 import Database
 import HeapModule
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
+import JSON
 
 /// # Conflicts
 ///

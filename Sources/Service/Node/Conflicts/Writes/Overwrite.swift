@@ -1,3 +1,5 @@
+import ByteCoding
+
 /// The rule for replaced writes (docs/reference/conflicts.md). It takes the earlier writes to a record, the newest first,
 /// until nothing is left of what one write has overwritten.
 struct Overwrite {
