@@ -1,5 +1,6 @@
 import Basics
 import Conflicts
+import GraphDrawing
 import JSON
 import Registry
 import ToolKit
