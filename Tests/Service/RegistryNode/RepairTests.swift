@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Conflicts
 import JSON
 import Registry
@@ -21,6 +22,7 @@ import Testing
     static let digitCount: Int64 = 21
 
     let cluster: MemoryCluster
+    private let seed: UInt64
     private var random: SeededGenerator
     private var usedDigits: [Int64: Int64] = [:]
     private var lastNumber: Int64 = 0
@@ -29,6 +31,7 @@ import Testing
       let rows = try Definition(Description(JSON(parsing: schema), name: "test.json"), after: nil)
       cluster = try MemoryCluster(seed: seed, of: rows, count: 3)
       random = SeededGenerator(seed: seed)
+      self.seed = seed
       for id in Self.ids { cluster.call(at: 0, "put-row", ["id": .integer(id)]) }
       try cluster.settle()
       cluster.latencyMilliseconds = 5
@@ -96,12 +99,20 @@ import Testing
     func expectNoSumTwice() {
       for id in Self.ids {
         let total = row(.integer(id))["total"]?.integer ?? 0
-        #expect((0..<Self.digitCount).allSatisfy { total >> (2 * $0) % 4 <= 1 }, "\(String(total, radix: 4))")
+        #expect(
+          (0..<Self.digitCount).allSatisfy { total >> (2 * $0) % 4 <= 1 }, "seed \(seed): \(String(total, radix: 4))")
       }
     }
   }
 
-  @Test(arguments: 1...10 as ClosedRange<UInt64>) func repairsCountEachSumOnceAndSpareLaterWork(seed: UInt64) throws {
+  @Test func repairsCountEachSumOnceAndSpareLaterWork() throws {
+    var repairedCount = 0
+    for seed in 1...80 as ClosedRange<UInt64> { repairedCount += try partitionAndRepair(seed: seed) }
+    #expect(repairedCount > 20)
+  }
+
+  /// - Returns: how many conflicts were repaired.
+  private func partitionAndRepair(seed: UInt64) throws -> Int {
     let sites = try Sites(seed: seed)
     let cluster = sites.cluster
     var printed: [JSON] = []
@@ -138,16 +149,16 @@ import Testing
       sites.expectNoSumTwice()
 
       let held = try later.filter { try cluster.members[0].node.records.refusal(of: $0.ticket) == nil }.map(\.patch)
-      for patch in held where patch["total"] != .none { #expect(sites.count(of: patch) == 1, "\(patch)") }
+      for patch in held where patch["total"] != .none { #expect(sites.count(of: patch) == 1, "seed \(seed): \(patch)") }
       for (id, patches) in Dictionary(grouping: held.filter { $0["label"] != .none }, by: { $0["id"] }) {
-        #expect(sites.row(id)["label"] == patches.last?["label"])
+        #expect(sites.row(id)["label"] == patches.last?["label"], "seed \(seed)")
       }
       for conflict in try sites.conflicts(at: 0)
       where conflict["state"] == "repaired" && conflict["kind"] == "replaced" {
         guard let id = conflict["id"], !repairedIDs.contains(id), !sites.row(conflict["key"]?["id"]).isNull else {
           continue
         }
-        #expect(sites.count(of: conflict["lost"]?["operation"]?["request"]) ?? 1 == 1, "\(conflict)")
+        #expect(sites.count(of: conflict["lost"]?["operation"]?["request"]) ?? 1 == 1, "seed \(seed): \(conflict)")
       }
     }
 
@@ -164,7 +175,6 @@ import Testing
     #expect(sites.send(requests, at: 1).allSatisfy { $0 == "CONDITION_FAILED" })
     #expect(requestedIDs.allSatisfy(refusedIDs.contains))
     #expect(Set(all.filter { $0["state"] == "open" }.map { $0["id"] }) == Set(requestedIDs + left.map { $0["id"] }))
-    #expect(all.contains { $0["state"] == "repaired" })
     #expect(Set(all.map { $0["id"] }).count == all.count)
     for number in 1..<3 { #expect(try sites.conflicts(at: number) == all) }
 
@@ -179,5 +189,6 @@ import Testing
     index = try ConflictIndex(decoding: index.encoded())
     try index.review(sites.order(at: 0))
     #expect(index.counts.open == min(1, dismissals.count))
+    return all.count { $0["state"] == "repaired" }
   }
 }

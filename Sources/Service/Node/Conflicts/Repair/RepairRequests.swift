@@ -83,10 +83,12 @@ package struct RepairRequests {
     let collection = record.collection
     let stored: Value? = try view.get(collection, record.key)
     let present: Value? = expected[record.target] ?? stored
+    // A write that has overwritten a repair came after the first conflict, so that write is later work itself.
+    let isWinnerLater = loser.write.repaired != nil
     guard let present, !loser.after.isNull else {
       // The lost write is a deletion, or the record is gone. Either way, only the whole record can come back.
       if present == .none, loser.after.isNull { throw Reason.alreadyThere }
-      guard try collection.storedJSON(present) == winner.after else { throw Reason.laterWork }
+      guard !isWinnerLater, try collection.storedJSON(present) == winner.after else { throw Reason.laterWork }
       let wanted: Value? = try loser.after.isNull ? .none : .some(collection.record(loser.after))
       expected[record.target] = .some(wanted)
       let change = Change(restoring: wanted, over: present, in: collection)
@@ -101,7 +103,8 @@ package struct RepairRequests {
     }
     // The writes between the two have conflicts of their own.
     paths.removeAll(where: Set(mark.superseded).covers)
-    let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
+    let repair = try FieldRepair(
+      of: loser, at: paths, in: present, baseline: isWinnerLater ? .none : baseline, collection)
     expected[record.target] = .some(.some(repair.result))
     let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
     return .request(try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), without: repair.sparedFields)
