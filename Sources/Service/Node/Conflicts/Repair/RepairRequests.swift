@@ -16,6 +16,8 @@ package struct RepairRequests {
   private var marks: ArraySlice<ConflictMark>
   /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
   private var expected: [[UInt8]: Value?] = [:]
+  /// The deleted records that no request may create again, since one of their conflicts is left to a person.
+  private var staysDeleted: Set<[UInt8]> = []
 
   private var view: DatabaseView { finder.cache.order.view }
 
@@ -88,7 +90,10 @@ package struct RepairRequests {
     guard let present, !loser.after.isNull else {
       // The lost write is a deletion, or the record is gone. Either way, only the whole record can come back.
       if present == .none, loser.after.isNull { throw Reason.alreadyThere }
-      guard !isWinnerLater, try collection.storedJSON(present) == winner.after else { throw Reason.laterWork }
+      // A later lost write would bring the record back with the sums of this one, which is still open.
+      if isWinnerLater, present == .none { staysDeleted.insert(record.target) }
+      guard !isWinnerLater, !staysDeleted.contains(record.target), try collection.storedJSON(present) == winner.after
+      else { throw Reason.laterWork }
       let wanted: Value? = try loser.after.isNull ? .none : .some(collection.record(loser.after))
       expected[record.target] = .some(wanted)
       let change = Change(restoring: wanted, over: present, in: collection)
