@@ -197,6 +197,14 @@ import Testing
     #expect(try repairedValues(cluster) == [["x": 1, "y": 99]])
   }
 
+  @Test func aFieldThatBothSitesHaveSetComesBackWhole() throws {
+    let cluster = try cluster(seed: 13)
+    func set(_ more: JSON) -> (String, JSON) { ("patch-row", ["id": 1, "more": more]) }
+    cluster.call(at: 0, "put-row", ["id": 1, "more": ["v": 0]])
+    #expect(try kinds(cluster, set(["card": 1]), set(["cash": 1])) == ["replaced"])
+    #expect(try repairedValues(cluster) == [["card": 1]])
+  }
+
   @Test func aRepairBringsBackAClearedStructWhole() throws {
     let schema = """
       {"namespace": "test",

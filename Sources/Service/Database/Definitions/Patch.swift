@@ -159,6 +159,11 @@ extension Change {
     }
   }
 
+  /// The fields to which a patch adds.
+  package var summedFields: [String] {
+    steps.filter { $0.action == .add || $0.action == .subtract }.map { collection.members[$0.position].name }
+  }
+
   /// What a patch adds to a field, with its conditions on that field, such as `{"add": -1, "gte": 1}`. Nil if the patch
   /// adds nothing to the field, or also sets it.
   package func sum(in field: String) throws -> JSON? {

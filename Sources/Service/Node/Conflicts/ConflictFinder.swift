@@ -145,6 +145,12 @@ package final class ConflictFinder {
     var waiting: [UInt64: [(record: Int, link: WriteWindow.Link, overwrites: [Overwrite])]] = [:]
     var (places, marks) = (Heap<UInt64>(), [ConflictMark]())
     var lostToPuts: [Int] = []
+    // A retry or a repair may be stored at two nodes. A winner that had seen the later copy had seen the effect of the first one.
+    var seenCopies: Set<LoggedWrite.Original> = []
+    func noteCopies(in step: StepWrites, of target: [UInt8]) {
+      let all = step.recordNumbers[target].map(step.writes(onRecord:)) ?? []
+      seenCopies.formUnion(all.filter { clock.includes($0.node) }.compactMap(\.original))
+    }
     func search(_ record: Int, at link: WriteWindow.Link?, _ overwrites: () throws -> [Overwrite]) throws {
       guard let link, link.place >= start, case let open = try overwrites().filter({ !$0.isExplained }), !open.isEmpty
       else { return }
@@ -152,6 +158,7 @@ package final class ConflictFinder {
       waiting[link.place, default: []].append((record, link, open))
     }
     for (number, record) in writes.records.enumerated() {
+      noteCopies(in: writes, of: record.target)
       try search(number, at: window.last(writing: record.target)) {
         let effects = try writes.effects(onRecord: number)
         return effects.indices.map { index in
@@ -168,10 +175,12 @@ package final class ConflictFinder {
       let earlier = try cache.writes(after: place)
       for var item in waiting.removeValue(forKey: place) ?? [] {
         let effects = try earlier.recordNumbers[writes.records[item.record].target].map(earlier.effects) ?? []
+        noteCopies(in: earlier, of: writes.records[item.record].target)
         for effect in effects.reversed() {
+          let wasSeen = clock.includes(effect.write.node) || effect.write.original.map(seenCopies.contains) == true
           for index in item.overwrites.indices {
             let overwrite = item.overwrites[index]
-            guard item.overwrites[index].replaces(effect, wasSeen: clock.includes(effect.write.node)) else { continue }
+            guard item.overwrites[index].replaces(effect, wasSeen: wasSeen) else { continue }
             marks.append(
               ConflictMark(replaced: effect.number, of: earlier, by: overwrite, of: writes, record: item.record))
             if overwrite.winner.isWhole, !overwrite.winner.after.isNull { lostToPuts.append(marks.count - 1) }

@@ -11,8 +11,6 @@ struct ConflictChoice {
 
   init(_ prefixes: [String]) { self.prefixes = prefixes.map { $0.lowercased() } }
 
-  func includes(_ mark: ConflictMark) -> Bool { prefixes.isEmpty || found.values.contains(mark.id) }
-
   /// Whether a conflict is chosen. Call it once for each conflict.
   mutating func takes(_ mark: ConflictMark) throws(ToolError) -> Bool {
     for prefix in prefixes where "\(mark.id)".hasPrefix(prefix) {
@@ -21,7 +19,7 @@ struct ConflictChoice {
       }
       found[prefix] = mark.id
     }
-    return includes(mark)
+    return prefixes.isEmpty || found.values.contains(mark.id)
   }
 
   func requireAllFound(isOpen: Bool) throws(ToolError) {

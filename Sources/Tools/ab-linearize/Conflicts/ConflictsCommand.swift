@@ -59,11 +59,10 @@ struct ConflictsCommand: ParsableCommand {
           continue
         }
         guard conflict.state == .open || !selection.isOpen else { continue }
-        let isChosen = try choice.takes(mark)
+        guard try choice.takes(mark) else { continue }
         if requests {
-          // A repair builds on the repairs before it, also on those that are not chosen.
           open.append(mark)
-        } else if isChosen {
+        } else {
           counts.add(conflict)
           try write(conflict, input, to: output)
         }
@@ -72,7 +71,7 @@ struct ConflictsCommand: ParsableCommand {
     gaps.add(finder.remainingGap)
     if requests {
       var repairs = RepairRequests(for: open, finder, untrackedLength: input.untrackedLength)
-      try RepairReport.write(&repairs, choice, to: output)
+      try RepairReport.write(&repairs, to: output)
       for position in repairs.missing { gaps.add(0...position.viewLength) }
     } else if !dismissals, !options.json, counts != ConflictCounts() {
       try output.line(kind.map { "\(counts.refused + counts.replaced) \($0)" } ?? counts.text)

@@ -10,11 +10,10 @@ enum RepairReport {
   /// How many conflicts are named for each reason. A large merge would otherwise bury the other reasons.
   private static let namedCount = 20
 
-  static func write(_ repairs: inout RepairRequests, _ choice: ConflictChoice, to output: Output) throws {
+  static func write(_ repairs: inout RepairRequests, to output: Output) throws {
     var left = Remarks()
     var partial = Remarks()
     while let (conflict, advice) = try repairs.next() {
-      guard choice.includes(conflict.mark) else { continue }
       switch advice {
       case .left(let reason): try left.add(conflict, reason.text)
       case .request(let request, let spared):

@@ -14,7 +14,7 @@ struct FieldRepair {
 
   /// - Parameters:
   ///   - paths: the parts of the record that the lost write should get back.
-  ///   - baseline: the record without later work; nil if all of the record is later work.
+  ///   - baseline: the record without later work; nil if only sums may come back.
   /// - Throws: ``RepairAdvice/Reason``.
   init(
     of lost: RecordEffect, at paths: [FieldPath], in record: Value, baseline: JSON?, _ collection: RecordCollection

@@ -1,3 +1,4 @@
+import ByteCoding
 import CompactEncoding
 import Database
 import JSON
@@ -16,8 +17,7 @@ package struct RepairRequests {
   private var marks: ArraySlice<ConflictMark>
   /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
   private var expected: [[UInt8]: Value?] = [:]
-  /// The deleted records that no request may create again, since one of their conflicts is left to a person.
-  private var staysDeleted: Set<[UInt8]> = []
+  private var ownLaterWrites: OwnLaterWrites
 
   private var view: DatabaseView { finder.cache.order.view }
 
@@ -27,9 +27,14 @@ package struct RepairRequests {
   package init(for marks: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64 = 0) {
     self.finder = finder
     self.untrackedLength = untrackedLength
-    // A refused write that holds now would count as later work for a replaced one, so the refused writes come last.
+    ownLaterWrites = OwnLaterWrites(finder.cache.order)
     let sorted = marks.sorted { $0.rank < $1.rank }
-    self.marks = (sorted.filter { $0.kind == .replaced } + sorted.filter { $0.kind == .refused })[...]
+    // A winner may have lost in turn. Its repair comes first, since an earlier repair expects the values of that winner.
+    let replaced = sorted.filter { $0.kind == .replaced }.sorted { first, second in
+      (first.place, first.winner?.number ?? 0) > (second.place, second.winner?.number ?? 0)
+    }
+    // A refused write that holds now would count as later work for a replaced one, so the refused writes come last.
+    self.marks = (replaced + sorted.filter { $0.kind == .refused })[...]
   }
 
   package var isAtEnd: Bool { marks.isEmpty }
@@ -55,6 +60,10 @@ package struct RepairRequests {
         guard let changes = conflict.write.changes else { return .left(.notAboutRecords) }
         try requireRepairable(conflict, changes)
         if outcome.kind == .ignored, try conflict.write.isDecided(in: view) { return .left(.sentAgain) }
+        if outcome.kind == .refused {
+          let ordered = try finder.cache.writes(after: conflict.mark.loser.place).step.after.lengths
+          if try ownLaterWrites.overwrite(conflict.write, ordered: ordered) { return .left(.laterWork) }
+        }
         return try resend(changes, conflict.mark)
       }
     } catch let reason as Reason {
@@ -83,36 +92,57 @@ package struct RepairRequests {
     _ loser: RecordEffect, over winner: RecordEffect, in record: StepWrites.Record, _ mark: ConflictMark
   ) throws -> RepairAdvice {
     let collection = record.collection
-    let stored: Value? = try view.get(collection, record.key)
-    let present: Value? = expected[record.target] ?? stored
+    let present: Value? = try expected[record.target] ?? view.get(collection, record.key)
     // A write that has overwritten a repair came after the first conflict, so that write is later work itself.
     let isWinnerLater = loser.write.repaired != nil
-    guard let present, !loser.after.isNull else {
-      // The lost write is a deletion, or the record is gone. Either way, only the whole record can come back.
-      if present == .none, loser.after.isNull { throw Reason.alreadyThere }
-      // A later lost write would bring the record back with the sums of this one, which is still open.
-      if isWinnerLater, present == .none { staysDeleted.insert(record.target) }
-      guard !isWinnerLater, !staysDeleted.contains(record.target), try collection.storedJSON(present) == winner.after
-      else { throw Reason.laterWork }
-      let wanted: Value? = try loser.after.isNull ? .none : .some(collection.record(loser.after))
-      expected[record.target] = .some(wanted)
-      let change = Change(restoring: wanted, over: present, in: collection)
-      return .request(try Resolution.repair(of: mark.id, by: [change]), without: [])
+    guard let present, !loser.after.isNull, !winner.after.isNull else {
+      if isWinnerLater { throw Reason.laterWork }
+      return try restoreWhole(loser, over: winner, in: record, present, mark)
     }
-    // If the winner has deleted the record, the record is later work, or else the repair of the write before the lost one.
-    let baseline: JSON? = !winner.after.isNull ? .some(winner.after) : stored == .none ? .some(loser.before) : .none
-    var paths = RecordEffect.overlap(loser.changed, winner.overwritten)
-    if loser.isWhole && winner.isWhole {
-      paths = RecordEffect.differences(
-        loser.after, baseline.flatMap(\.object).map(JSON.object) ?? .object(JSONObject()))
-    }
-    // The writes between the two have conflicts of their own.
-    paths.removeAll(where: Set(mark.superseded).covers)
-    let repair = try FieldRepair(
-      of: loser, at: paths, in: present, baseline: isWinnerLater ? .none : baseline, collection)
+    let paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
+    let baseline: JSON? = isWinnerLater ? .none : .some(winner.after)
+    let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
     expected[record.target] = .some(.some(repair.result))
     let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
     return .request(try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), without: repair.sparedFields)
+  }
+
+  /// Repeats a lost deletion, or brings a deleted record back.
+  ///
+  /// A deleted record comes back as it was before the deletion, with all writes that were lost to it. The requests for the other
+  /// ones of those writes change nothing more, and only end their conflicts. So no sum counts twice, whichever request comes first.
+  private mutating func restoreWhole(
+    _ loser: RecordEffect, over winner: RecordEffect, in record: StepWrites.Record, _ present: Value?,
+    _ mark: ConflictMark
+  ) throws -> RepairAdvice {
+    let collection = record.collection
+    let now = try collection.storedJSON(present)
+    let isBack = winner.after.isNull && now == winner.before
+    if now.isNull, loser.after.isNull { throw Reason.alreadyThere }
+    guard isBack || now == winner.after else { throw Reason.laterWork }
+    let wanted: Value? = try winner.after.isNull ? .some(collection.record(winner.before)) : .none
+    expected[record.target] = .some(wanted)
+    let change = Change(restoring: wanted, over: present, in: collection)
+    return .request(try Resolution.repair(of: mark.id, by: [change]), without: [])
+  }
+
+  /// The parts of a record that a write has lost to a winner.
+  ///
+  /// - Parameter superseded: the parts that writes between the two had overwritten. Those have conflicts of their own.
+  private static func lostPaths(
+    of loser: RecordEffect, to winner: RecordEffect, superseded: [FieldPath]
+  ) -> [FieldPath] {
+    var paths =
+      loser.isWhole && winner.isWhole
+      ? RecordEffect.differences(loser.after, winner.after) : RecordEffect.overlap(loser.changed, winner.overwritten)
+    paths.removeAll(where: Set(superseded).covers)
+    // If both writes have set a field as a whole, a mixture of their members would be a value that nobody wrote.
+    let (lost, won) = (Set(loser.assigned), Set(winner.assigned))
+    return paths.map { path in
+      let field = Array(path.prefix(1))
+      let isWhole = lost.covers(field) && won.covers(field) && !superseded.contains { $0.starts(with: field) }
+      return isWhole ? field : path
+    }
   }
 
   // MARK: Refused writes

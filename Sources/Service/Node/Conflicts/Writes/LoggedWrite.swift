@@ -56,6 +56,14 @@ package struct LoggedWrite {
     }
   }
 
+  /// What a write shares with its copies in other logs, of which only the first one counts.
+  enum Original: Hashable {
+    case repair(ConflictID)
+    case write(WriteID)
+  }
+
+  var original: Original? { repaired.map(Original.repair) ?? id.map(Original.write) }
+
   /// The names of the records or models that the operation spells out.
   var names: [JSON] {
     if case .model(let operation) = operation { return operation.names.map { .string($0) } }
