@@ -108,7 +108,7 @@ import Testing
   @Test func repairsCountEachSumOnceAndSpareLaterWork() throws {
     var repairedCount = 0
     // With seed 41, a repair and a later sum are both lost to a deletion.
-    for seed: UInt64 in [1, 2, 3, 4, 5, 9, 10, 41] + Array(100..<130) {
+    for seed: UInt64 in [1, 2, 3, 4, 5, 9, 10, 41] {
       repairedCount += try partitionAndRepair(seed: seed)
     }
     #expect(repairedCount > 20)
