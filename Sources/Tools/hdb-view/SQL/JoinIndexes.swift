@@ -21,19 +21,23 @@ enum JoinIndexes {
     }
   }
 
-  /// Both column names of each `a = b` or `t.a = u.b`, and the names in each `USING (…)`.
+  /// Both column names of each `a = b`, `t.a = u.b`, `a IS b` or `a IS NOT DISTINCT FROM b`, and the names in each `USING (…)`.
   private static func equatedNames(in tokens: ArraySlice<SQLToken.Kind>) -> Set<[UInt8]> {
-    let equals = SQLToken.Kind.symbol("=")
+    let equalities: [[SQLToken.Kind]] = [
+      [.symbol("="), .symbol("=")], [.symbol("=")], ["is", "not", "distinct", "from"].map { .word($0) }, [.word("is")],
+    ]
+    let keywords: [SQLToken.Kind] = ["not", "distinct", "null", "true", "false"].map { .word($0) }
     var names: Set<[UInt8]> = []
     for place in tokens.indices {
       var rest = tokens[(place + 1)...]
       if tokens[place] == .word("using") {
         for case .name(let name) in rest.prefix(while: { $0 != .symbol(")") }) { names.insert(name) }
       }
-      guard case .name(let left) = tokens[place], rest.first == equals else { continue }
-      rest = rest.drop { $0 == equals }
+      guard case .name(let left) = tokens[place], let equality = equalities.first(where: { rest.starts(with: $0) })
+      else { continue }
+      rest = rest.dropFirst(equality.count)
       while rest.dropFirst().first == .symbol(".") { rest = rest.dropFirst(2) }
-      if case .name(let right)? = rest.first { names.formUnion([left, right]) }
+      if case .name(let right)? = rest.first, !keywords.contains(.name(right)) { names.formUnion([left, right]) }
     }
     return names
   }

@@ -9,6 +9,7 @@ enum SQLTime {
   static let zeros = "0000-00-00 00:00:00.000"
   private static let lowest = Array(zeros.utf8)
   private static let highest = Array("9999-19-39 29:59:59.999".utf8)
+  private static let monthLengths = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 
   /// The plain form of a time; its milliseconds outside the years 0 to 9999, which SQLite does not know.
   static func text(_ time: Int64) -> String {
@@ -29,9 +30,23 @@ enum SQLTime {
     (text.count == 10 || text.count == 19 || text.count == 23) && beginsPlainTime(text)
   }
 
-  /// Whether a text is the beginning of a plain time, such as `2012` or `2012-01`.
+  static func isYearOrMonth(_ text: UnsafeRawBufferPointer) -> Bool {
+    (text.count == 4 || text.count == 7) && beginsPlainTime(text)
+  }
+
+  /// Whether a text is the beginning of a plain time that exists, such as `2012-02`, but not `2012-02-30`.
   static func beginsPlainTime(_ text: UnsafeRawBufferPointer) -> Bool {
-    4...lowest.count ~= text.count && text.indices.allSatisfy { lowest[$0] <= text[$0] && text[$0] <= highest[$0] }
+    guard 4...lowest.count ~= text.count, text.indices.allSatisfy({ lowest[$0] <= text[$0] && text[$0] <= highest[$0] })
+    else { return false }
+    // The two digits at a place. A field that is cut off passes as 1.
+    func field(_ place: Int) -> Int {
+      place + 2 > text.count ? 1 : Int(text[place] & 15) * 10 + Int(text[place + 1] & 15)
+    }
+    let (month, day, hour) = (field(5), field(8), field(11))
+    guard month >= 1, month <= 12, day >= 1, hour < 24 else { return false }
+    guard month == 2 else { return day <= monthLengths[month - 1] }
+    let isLeapYear = (field(2) == 0 ? field(0) : field(2)) % 4 == 0
+    return day <= (isLeapYear ? 29 : 28)
   }
 
   /// Compares two plain times like `memcmp`, as their sort keys would.

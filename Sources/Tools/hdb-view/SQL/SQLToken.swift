@@ -3,8 +3,10 @@ struct SQLToken {
   enum Kind: Equatable {
     /// A keyword or a name, without its quotes, and folded as by ``SQLNames``.
     case name([UInt8])
-    /// A text without its quotes, or the digits of a number.
-    case literal(String)
+    /// Without its quotes.
+    case text(String)
+    /// The digits of an integer, or those on one side of a point.
+    case number(String)
     case symbol(Unicode.Scalar)
 
     /// - Parameter text: in lower case.
@@ -38,11 +40,11 @@ struct SQLToken {
     if !word.isEmpty {
       rest.removeFirst(word.count)
       let text = String(decoding: word, as: UTF8.self)
-      return Int64(text) == nil ? .name(SQLNames.folded(text)) : .literal(text)
+      return Int64(text) == nil ? .name(SQLNames.folded(text)) : .number(text)
     }
     let first = rest.removeFirst()
     switch Unicode.Scalar(first) {
-    case "'": return .literal(takeQuoted(until: first, from: &rest))
+    case "'": return .text(takeQuoted(until: first, from: &rest))
     case "\"", "`": return .name(SQLNames.folded(takeQuoted(until: first, from: &rest)))
     case "[": return .name(SQLNames.folded(takeQuoted(until: UInt8(ascii: "]"), from: &rest)))
     case ..."\u{20}": return nil

@@ -5,35 +5,48 @@ import ToolKit
 ///
 /// A column of dates has the ``TimeCollation``, but SQLite does not pass that on to an expression such as
 /// `coalesce(at, '')` or `max(at)`. It does pass on a collation that the statement names. So the check makes a *twin* of
-/// the statement, with `COLLATE time` after each date column and each literal time. Usually both compile to the same
-/// program. If they do not, the twin runs too, and another answer draws a warning.
+/// the statement, with `COLLATE time` after each date column and each quoted time. Usually both compile to the same
+/// program. If they do not, the twin runs too, and another answer draws a warning. A recursion may end only as long as
+/// its times are compared as text, so the twin has a ``StepLimit``.
 ///
 /// The twin's answer is never printed: it also takes the values of text columns for times, which `--where` does not.
 struct TimeCheck {
   private let collation: TimeCollation
   /// Nil if the statement compares all times as times.
-  private let twin: SQLStatement?
+  private var twin: (statement: SQLStatement, limit: StepLimit)?
   private var answer = Hasher()
+  private var unquotedDay: String?
+  private let functionComparedWithNumber: String?
 
+  private enum Outcome {
+    case agrees, disagrees
+    case unfinished(reason: String)
+  }
+
+  /// Call this just before the statement runs.
+  ///
   /// - Parameter columns: the columns that the statement reads.
   init(_ text: String, columns: [SQLTable.Column], _ collation: TimeCollation, _ connection: SQLConnection) throws {
     self.collation = collation
+    let tokens = SQLToken.all(in: text)
+    let bounds = WrittenBounds(tokens)
+    let dateNames = Set(columns.filter { $0.type == .date }.map { SQLNames.folded($0.name) })
+    let otherNames = columns.filter { $0.type != .date }.map { SQLNames.folded($0.name) }
+    functionComparedWithNumber = bounds.functionComparedWithNumber(dateNames: dateNames.subtracting(otherNames))
     // A date may also lie inside a struct or a list.
-    guard columns.contains(where: { $0.type == .date || $0.type == .json }) else {
-      twin = nil
-      return
-    }
-    let dateNames = columns.filter { $0.type == .date }.map { SQLNames.folded($0.name) }
-    let times = SQLToken.all(in: text).filter { token in
+    guard columns.contains(where: { $0.type == .date || $0.type == .json }) else { return }
+    unquotedDay = bounds.unquotedDay
+    collation.suspects = bounds.texts.filter { !$0.isEmpty && !$0.withUnsafeBytes(SQLTime.isYearOrMonth) }
+    let times = tokens.filter { token in
       switch token.kind {
       case .name(let name): dateNames.contains(name)
-      case .literal(let literal): SQLTime.time(literal) != nil
-      case .symbol: false
+      case .text(let literal): SQLTime.time(literal) != nil
+      case .number, .symbol: false
       }
     }
     let twinText = Self.collating(Self.expressions(among: times[...], of: text, connection), in: text)
     let isSame = try twinText == text || Self.operands(twinText, connection) == Self.operands(text, connection)
-    twin = try isSame ? nil : SQLStatement(twinText, connection)
+    if !isSame { twin = (try SQLStatement(twinText, connection), StepLimit(connection)) }
   }
 
   /// Takes the next row of the statement's answer.
@@ -44,36 +57,48 @@ struct TimeCheck {
   /// Call this after the last row.
   func warn() {
     // The twin comes first, since only its run shows the collation the bounds of expressions.
-    let isMisled = twinDisagrees()
+    let outcome = runTwin()
+    if let unquotedDay {
+      Messages.warning("\(unquotedDay) without quotes is a subtraction, not a day")
+      Messages.hint("write '\(unquotedDay)'")
+    } else if let name = functionComparedWithNumber {
+      Messages.warning("the text from \(name)() is compared with a number, and any text is greater than any number")
+      Messages.hint("compare it with a text in quotes, or make a number of it with unixepoch() or cast()")
+    }
     if let text = collation.unreadable {
       Messages.warning(
         "a date was compared with \(JSON.string(String(text.prefix(100))).text()) as text: that is no time")
       Messages.hint("write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or use datetime()")
     }
-    if isMisled {
+    switch outcome {
+    case .agrees: return
+    case .disagrees:
       Messages.warning("an expression has compared times as text; compared as times, they give another answer")
-      Messages.hint(
-        "put `collate time` after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")
+    case .unfinished(let reason):
+      Messages.warning("gave up checking whether an expression has compared times as text: \(reason)")
     }
+    Messages.hint("put `collate time` after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")
   }
 
-  private func twinDisagrees() -> Bool {
-    guard let twin else { return false }
+  private func runTwin() -> Outcome {
+    guard let twin else { return .agrees }
     collation.hasDifferedFromBytes = false
+    // An expression may well be compared with the beginning of a time, as in `substr(at, 1, 13) = '2012-01-31 08'`.
+    collation.suspects = collation.suspects.filter { !$0.withUnsafeBytes(SQLTime.beginsPlainTime) }
+    twin.limit.enforce()
     var other = Hasher()
     do {
-      while let row = try twin.nextRow() { Self.add(row, to: &other) }
+      while let row = try twin.statement.nextRow() { Self.add(row, to: &other) }
     } catch {
-      // The statement itself has run without an error, so the twin has met other rows.
-      return collation.hasDifferedFromBytes
+      let message = (error as? ToolError)?.message ?? "\(error)"
+      return .unfinished(reason: twin.limit.isExceeded ? "the check takes far longer than the statement" : message)
     }
     // The answers also differ by `random()` or by the clock, which alone is no reason to warn.
-    return collation.hasDifferedFromBytes && other.finalize() != answer.finalize()
+    return collation.hasDifferedFromBytes && other.finalize() != answer.finalize() ? .disagrees : .agrees
   }
 
-  /// Leaves out the types, since the twin has milliseconds as text.
   private static func add(_ row: [JSON], to hasher: inout Hasher) {
-    for value in row { hasher.combine(value.string ?? value.text()) }
+    for value in row { hasher.combine(value.text()) }
   }
 
   /// The tokens that can take a collation, unlike an alias or a name in USING. SQLite's parser tells them apart.
@@ -91,10 +116,6 @@ struct TimeCheck {
     var bytes = Array(text.utf8)
     for token in tokens.reversed() {
       bytes.insert(contentsOf: (TimeCollation.clause + " ").utf8, at: token.range.upperBound)
-      // Only texts are collated, so milliseconds get quotes.
-      if case .literal(let literal) = token.kind {
-        bytes.replaceSubrange(token.range, with: "'\(literal)'".utf8)
-      }
     }
     return String(decoding: bytes, as: UTF8.self)
   }

@@ -9,8 +9,11 @@ final class TimeCollation {
   /// Put after a column's type or after an expression, this selects the collation.
   static let clause = " COLLATE time"
 
-  /// The first text that was compared with a time although it only looks like a time, such as `01/29/2023`.
+  /// The first text that was compared with a time although it only looks like a time, such as `01/29/2023`, or
+  /// is one of the ``suspects``.
   private(set) var unreadable: String?
+  /// Further texts that are a mistake beside a time, unless they are times themselves.
+  var suspects: Set<[UInt8]> = []
   /// Whether a comparison has had another result than that of the bytes.
   var hasDifferedFromBytes = false
   /// A bound is compared with every row, but parsed once.
@@ -20,8 +23,7 @@ final class TimeCollation {
   private struct Reading {
     let sortKey: [UInt8]
     var isTime = true
-    /// The text, if it only looks like a time.
-    var unreadable: String?
+    var onlyLooksLikeTime = false
   }
 
   /// Adds the collation to a connection, which keeps it alive.
@@ -45,7 +47,12 @@ final class TimeCollation {
     }
     let left = reading(first)
     let right = reading(second)
-    if unreadable == nil, left.isTime || right.isTime { unreadable = left.unreadable ?? right.unreadable }
+    if unreadable == nil, left.isTime != right.isTime {
+      let other = left.isTime ? right : left
+      if other.onlyLooksLikeTime || suspects.contains(other.sortKey) {
+        unreadable = String(decoding: other.sortKey, as: UTF8.self)
+      }
+    }
     let order = Self.order(left.sortKey, right.sortKey)
     if !hasDifferedFromBytes { hasDifferedFromBytes = order != Self.order(first, second) }
     return order
@@ -66,8 +73,8 @@ final class TimeCollation {
     if let time = SQLTime.time(string) { return Reading(sortKey: SQLTime.sortKey(time)) }
     // A word is rather a label, as for the row of totals in a UNION.
     let looksLikeTime = string == "now" || text.contains { UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 }
-    let isUnreadable = looksLikeTime && !SQLTime.beginsPlainTime(text)
-    return Reading(sortKey: Array(text), isTime: false, unreadable: isUnreadable ? string : nil)
+    return Reading(
+      sortKey: Array(text), isTime: false, onlyLooksLikeTime: looksLikeTime && !SQLTime.beginsPlainTime(text))
   }
 
   private static func order(_ first: some Sequence<UInt8>, _ second: some Sequence<UInt8>) -> Int32 {
