@@ -290,7 +290,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "Conflicts", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram", "ViewToolKit", "Models", "Tables", "CSQLite", "CStrictSQL", "SchemaToolKit",
+        "ApplyProgram", "ViewToolKit", "Models", "Tables", "CSQLite", "CStrictSQL", "SchemaToolKit", "NodeAdmin",
       ]),
     tool(
       "rpc-serve",

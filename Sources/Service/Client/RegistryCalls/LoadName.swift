@@ -3,6 +3,8 @@ import ByteCoding
 /// Names the writes of one batch, so that a node can later tell them from those of other callers.
 ///
 /// A caller sends the name as `load/HEX/` in front of the method and its ``CallOptions``. The name changes nothing about the write.
+///
+/// Under an idempotency key, HEX has two names: that of this run, and one that all runs of the same input share.
 package struct LoadName: Sendable, Hashable, CustomStringConvertible {
   private static let size = 8
   private static let prefix = "load/"
@@ -11,12 +13,22 @@ package struct LoadName: Sendable, Hashable, CustomStringConvertible {
   package let description: String
 
   package init?(_ text: some StringProtocol) {
-    guard let bytes = Hex.decode(String(text)), bytes.count == Self.size else { return nil }
+    guard let bytes = Hex.decode(String(text)), [Self.size, 2 * Self.size].contains(bytes.count) else { return nil }
     description = Hex.encode(bytes)
   }
 
   package init(using generator: inout some RandomNumberGenerator) {
     description = Hex.encode((0..<Self.size).map { _ in .random(in: 0...255, using: &generator) })
+  }
+
+  /// The name that the runs of a load share, from the series of their first write's id.
+  package init(series: [UInt8]) { description = Hex.encode(Array(series.prefix(Self.size))) }
+
+  package init(_ run: LoadName, and shared: LoadName) { description = run.description + shared.description }
+
+  /// The single names, under each of which a node notes the writes.
+  package var parts: Set<LoadName> {
+    Set([description.prefix(2 * Self.size), description.suffix(2 * Self.size)].compactMap { LoadName($0) })
   }
 
   /// Removes the name from a method. A malformed name stays, and so makes the method unknown.

@@ -1,3 +1,4 @@
+import AutobaseOrder
 package import ByteCoding
 package import CompactEncoding
 import Database
@@ -14,6 +15,7 @@ import JSON
 package struct LoadChanges {
   package struct Record {
     package let collection: RecordCollection
+    fileprivate let key: Value
     /// The record that the load has found, and the record that it has left. Nil stands for no record.
     package fileprivate(set) var before: Value?
     package fileprivate(set) var after: Value?
@@ -21,10 +23,23 @@ package struct LoadChanges {
     package fileprivate(set) var isInterleaved = false
     /// Whether another caller has since written the same as the load. No condition would keep an undo from erasing that write.
     package fileprivate(set) var isRewritten = false
+    /// Whether another caller has since changed the record, and a write with a condition has set it back. The undo of a later
+    /// load does that, and the log does not tell it from other such writes.
+    package fileprivate(set) var isRestored = false
+
+    /// Whether there is something to take back, and no other caller is known to want it.
+    package var isToBeUndone: Bool { before != after && !isRewritten }
+
+    /// The collection and the key, for messages.
+    package var name: String {
+      "\(collection.name) \(String(decoding: collection.name(of: key).utf8(), as: UTF8.self))"
+    }
   }
 
   package enum Obstacle: Error {
     case unsigned
+    /// The node has later changes that are not signed, so their effect on the load's records is not certain.
+    case laterUnsigned
     case compacted
     /// The node has skipped this part of the history, and has not fetched it yet.
     case notStored
@@ -34,16 +49,20 @@ package struct LoadChanges {
   package private(set) var startLength: UInt64 = 0
   private var byTarget: [[UInt8]: Record] = [:]
 
-  /// The records that differ, in the order of their collections and keys.
+  /// The records that differ, or that keep an early write of the load, in the order of their collections and keys.
   package var records: [Record] {
-    byTarget.filter { $1.before != $1.after }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+    byTarget.filter { $1.before != $1.after || $1.isInterleaved }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+      .map(\.value)
   }
 
   /// - Parameters:
   ///   - entries: the indexes of the load's entries in the log of `writer`, in ascending order.
-  ///   - hasFailedOver: whether the load has called other nodes, too. Their equal writes are then taken for its own repeats.
+  ///   - stored: the lengths of the logs that the node has, signed or not.
+  ///   - viewLength: the length that these logs give the view. It must be signed.
   /// - Throws: an ``Obstacle``.
-  package init(entries: [Range<UInt64>], of writer: Fixed32, hasFailedOver: Bool, in order: StoredSignedOrder) throws {
+  package init(
+    entries: [Range<UInt64>], of writer: Fixed32, stored: VectorClock, viewLength: UInt64, in order: StoredSignedOrder
+  ) throws {
     guard let first = entries.first, let last = entries.last else { return }
     let end = Checkout(key: writer, length: last.upperBound)
     var place = order.end
@@ -60,14 +79,39 @@ package struct LoadChanges {
         if entry.key == writer { rest = rest.drop { $0.upperBound < entry.length } }
         if entry.key == writer, rest.first?.contains(entry.length - 1) == true {
           try add(own: step, in: order.view)
-        } else if entry.key == writer || !hasFailedOver {
+        } else {
           try add(foreign: StepWrites(step, in: order))
         }
       }
       // The system view may be signed further than the database.
       guard state.lengths.includes(end) else { throw Obstacle.unsigned }
+      guard state.viewLength >= viewLength else { throw Obstacle.laterUnsigned }
+      for (key, end) in stored where !state.removed.contains(key) {
+        for length in stride(from: end, to: state.lengths[key] ?? 0, by: -1) {
+          try add(unsigned: Checkout(key: key, length: length), in: order)
+        }
+      }
     } catch LogError.blockNotAvailable {
       throw try order.isCompacted(place) ? Obstacle.compacted : Obstacle.notStored
+    }
+  }
+
+  /// A write of an equal value changes no view, so nodes need not sign it until another write follows.
+  private mutating func add(unsigned entry: Checkout, in order: StoredSignedOrder) throws {
+    for write in LoggedWrite.all(in: [(entry, try order.message(entry).value)], try order.view.definition()) {
+      for change in write.changes ?? [] {
+        // Members ignore a change whose key cannot be written.
+        guard let target = try? change.target(), let record = byTarget[target], try !write.isDecided(in: order.view)
+        else { continue }
+        let value: Value? =
+          switch change.kind {
+          case .put: .some(change.value)
+          case .patch: record.after.map { (try? change.patching($0)) ?? $0 }
+          case .delete: .none
+          }
+        guard try record.collection.storedJSON(value) == record.collection.storedJSON(record.after) else { continue }
+        byTarget[target]?.isRewritten = true
+      }
     }
   }
 
@@ -80,9 +124,9 @@ package struct LoadChanges {
         let value = difference.left ?? difference.right
       else { continue }
       let target = try Change(.delete, collection, value).target()
-      var record = Record(collection: collection, before: difference.left, after: difference.right)
+      var record = Record(collection: collection, key: value, before: difference.left, after: difference.right)
       if let earlier = byTarget[target] {
-        let isUntouched = earlier.after == difference.left && !earlier.isRewritten
+        let isUntouched = earlier.after == difference.left && !earlier.isRewritten && !earlier.isRestored
         if isUntouched { record.before = earlier.before }
         record.isInterleaved = earlier.isInterleaved || !isUntouched
       }
@@ -92,13 +136,14 @@ package struct LoadChanges {
 
   private mutating func add(foreign writes: StepWrites) throws {
     for (number, written) in writes.records.enumerated() {
-      guard let record = byTarget[written.target], !record.isRewritten else { continue }
+      guard var record = byTarget[written.target], !record.isRewritten else { continue }
       let left = try record.collection.storedJSON(record.after)
-      byTarget[written.target]?.isRewritten = try writes.effects(onRecord: number).contains { effect in
-        // The undo of a later load is a compare-and-swap, and leads back to this load's record.
-        if case .unchanged? = effect.change?.condition { return false }
-        return effect.after == left
+      for effect in try writes.effects(onRecord: number) {
+        let isEqual = effect.after == left
+        record.isRestored = isEqual && effect.before != left && effect.change?.condition != nil
+        if isEqual, !record.isRestored { record.isRewritten = true }
       }
+      byTarget[written.target] = record
     }
   }
 }

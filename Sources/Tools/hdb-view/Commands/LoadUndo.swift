@@ -2,6 +2,9 @@ import Autobase
 import ByteCoding
 import Conflicts
 import Corestore
+import Hypercore
+import Models
+import NodeAdmin
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -9,13 +12,26 @@ import ToolKit
 
 /// `diff --undo --load`: prints the requests that undo the writes which the store's node has taken from one load.
 struct LoadUndo {
+  private typealias Notes = (entries: [Range<UInt64>], writer: Fixed32)
+
   let load: LoadReference
   let opened: OpenView
   let location: StoreLocation
 
   /// - Parameter collection: the only one to undo; nil for all.
   func run(collection: String?) throws {
-    let changes = try opened.persisting(location, readChanges)
+    guard let node = opened.node else { throw ToolError(.usage, "--load needs the store of a node, without --view") }
+    let member = try StoreMember(node.store, directory: location.resolve().path)
+    // One moment for all attempts, since a busy node always has some writes that are not signed.
+    var caughtUp: CaughtUpNode?
+    let changes = try opened.persisting(location) {
+      let notes = try readNotes(at: node)
+      let now = try caughtUp ?? CaughtUpNode(member)
+      if now.obstacle == nil { caughtUp = now }
+      let changes = try readChanges(notes, until: now, at: node)
+      if let obstacle = now.obstacle { throw Self.error(stale: obstacle) }
+      return changes
+    }
     let state = try opened.current()
     let specification = try opened.read { try opened.specification(of: state) }
     let entry = try collection.map { try specification.collection(named: $0) }
@@ -26,31 +42,49 @@ struct LoadUndo {
       throw UndoWriter.refusal(ofDropped: dropped.collection, at: changes.startLength, isOnly: entry != nil)
     }
     var writer = try UndoWriter(opened, state, specification, before: changes.startLength)
-    for record in records where !record.isRewritten {
+    for record in records where record.isToBeUndone {
       try writer.write(before: record.before, after: record.after, in: record.collection)
     }
     try writer.finish()
     Messages.note("these writes undo the load's changes of \(counted(writer.recordCount, "record"))")
     warn(of: records)
+    caughtUp?.warn()
   }
 
-  private func readChanges() throws -> LoadChanges {
-    guard let node = opened.node else { throw ToolError(.usage, "--load needs the store of a node, without --view") }
-    let (entries, extent) = try opened.read {
+  private func readNotes(at node: RegistryNode) throws -> Notes {
+    let entries = try opened.read {
       try node.base.reload()
-      return (try LoadNotes(of: load.name, at: node).entries(), try StoredSignedOrder.Extent(node.base))
+      return try LoadNotes(of: load.name, at: node).entries()
     }
     guard !entries.isEmpty, let writer = node.localKey else {
       throw ToolError(
         .negative, "this node has stored no write of the load \(load)",
         hint: "only a node that the load has called knows its writes; --store names the store of that node")
     }
+    return (entries, writer)
+  }
+
+  private func readChanges(_ notes: Notes, until now: CaughtUpNode, at node: RegistryNode) throws -> LoadChanges {
+    let (extent, viewLength) = try opened.read {
+      try node.base.reload()
+      // Another order can make the view shorter.
+      return (
+        try StoredSignedOrder.Extent(node.base), min(now.viewLength, try node.base.view(RegistryView.name).length)
+      )
+    }
     do {
       return try LoadChanges(
-        entries: entries, of: writer, hasFailedOver: load.nodeCount > 1, in: StoredSignedOrder(node.store, extent))
+        entries: notes.entries, of: notes.writer, stored: now.lengths, viewLength: viewLength,
+        in: StoredSignedOrder(node.store, extent))
     } catch let obstacle as LoadChanges.Obstacle {
       throw Self.error(obstacle)
     }
+  }
+
+  private static func error(stale obstacle: FreshRead.Obstacle) -> ToolError {
+    ToolError(
+      .temporary, "this node may lack later writes of the load's records: \(obstacle.rawValue)",
+      hint: "try again when this node runs and reaches a majority; `registry-admin status` tells what it waits for")
   }
 
   private static func error(_ obstacle: LoadChanges.Obstacle) -> ToolError {
@@ -58,6 +92,11 @@ struct LoadUndo {
     case .unsigned:
       ToolError(
         .temporary, "the load is not signed yet, so it is not certain which records it has replaced",
+        hint: "try again when this node reaches a majority; `registry-admin status` tells what it waits for")
+    case .laterUnsigned:
+      ToolError(
+        .temporary,
+        "writes after the load are not signed yet, so it is not certain which records the undo must leave alone",
         hint: "try again when this node reaches a majority; `registry-admin status` tells what it waits for")
     case .compacted:
       ToolError(
@@ -71,16 +110,20 @@ struct LoadUndo {
   }
 
   private func warn(of records: [LoadChanges.Record]) {
-    let rewrittenCount = records.count(where: \.isRewritten)
-    if rewrittenCount > 0 {
-      Messages.warning(
-        "left out \(counted(rewrittenCount, "record")) to which a later write has given the same value as the load")
+    func warn(of kind: (LoadChanges.Record) -> Bool, _ text: (_ count: String) -> String) {
+      guard let first = records.first(where: kind) else { return }
+      Messages.warning("\(text(counted(records.count(where: kind), "record"))) (first: \(SafeText.line(first.name)))")
     }
-    let interleavedCount = records.count { $0.isInterleaved && !$0.isRewritten }
-    if interleavedCount > 0 {
-      Messages.warning(
-        "others have written \(counted(interleavedCount, "record")) between two writes of the load; "
-          + "only the load's writes after theirs are undone")
+    warn(of: \.isRewritten) {
+      "left out \($0) to which a later write has given the same value as the load"
+        + (load.nodeCount > 1 ? "; that write may be a repeat by the load at another node" : "")
+    }
+    warn(of: { $0.isInterleaved && !$0.isRewritten }) {
+      "others have written \($0) between two writes of the load; only the load's writes after theirs are undone"
+    }
+    warn(of: { $0.isRestored && $0.isToBeUndone }) {
+      "these writes include \($0) that somebody has changed and set back since; "
+        + "unless that was the undo of a later load, they erase that caller's write"
     }
     guard load.nodeCount > 1 else { return }
     Messages.warning("the load has called \(load.nodeCount) nodes, and this is only the part that this node has stored")

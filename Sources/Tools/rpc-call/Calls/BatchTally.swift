@@ -37,6 +37,8 @@ struct BatchTally {
     first.map { "\(counted(failedCount, "call")) failed, the first in line \($0.line): \($0.message)" }
   }
 
+  var hasRepeats: Bool { repeats != nil }
+
   var summaryOfRepeats: String? {
     repeats.map {
       "skipped \($0.count) of \(counted(count, "request")) as repeats under this idempotency key, the first in line "

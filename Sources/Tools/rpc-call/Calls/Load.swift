@@ -13,7 +13,9 @@ final class Load: Sendable {
     var hasUnnamedWrites = false
   }
 
-  let name: LoadName
+  private let runName: LoadName
+  /// The name of all runs that begin with the same request under the same key; nil without a key.
+  private let sharedName = Mutex<LoadName?>(nil)
   private let isOfStore: Bool
   /// The thread that handles signals reads them, too.
   private let servers = Mutex(Servers())
@@ -26,16 +28,25 @@ final class Load: Sendable {
     let resumesRun = settings.once.map { $0.isOfUser && $0.key == nil } == true
     guard writesRecords, Terminal.errorIsTerminal || resumesRun else { return nil }
     var generator = SystemRandomNumberGenerator()
-    name = LoadName(using: &generator)
+    runName = LoadName(using: &generator)
     isOfStore = settings.isOfStore
   }
+
+  /// The name to send.
+  var name: LoadName { sharedName.withLock { $0 }.map { LoadName(runName, and: $0) } ?? runName }
+
+  /// To be called before anything is sent, with the series of the first request's id.
+  func noteSeries(_ series: [UInt8]) { sharedName.withLock { $0 = LoadName(series: series) } }
 
   func noteCalls(to server: ServerArgument) { servers.withLock { _ = $0.called.insert(server.key) } }
 
   func noteUnknownName() { servers.withLock { $0.hasUnnamedWrites = true } }
 
   /// How to undo what was sent so far; nil if nobody is to be told.
-  var advice: String? {
+  ///
+  /// - Parameter isResumed: whether requests were skipped as repeats. Only then are earlier runs a part of this load, since a
+  ///   key can be used again after it has expired.
+  func advice(isResumed: Bool) -> String? {
     let servers = servers.withLock { $0 }
     guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
     guard !servers.hasUnnamedWrites else {
@@ -43,12 +54,17 @@ final class Load: Sendable {
         + "see diff in hdb-view(1)"
     }
     let count = servers.called.count
-    let command = "`hdb-view diff --undo --load \(LoadReference(name, nodeCount: count))`"
+    let shared = isResumed ? sharedName.withLock { $0 } : nil
+    let command = "`hdb-view diff --undo --load \(LoadReference(shared ?? runName, nodeCount: count))`"
+    let limit =
+      shared == nil
+      ? ""
+      : "; of the earlier runs under this key, it covers those on a terminal with the same first request and node, and no others"
     // A message adds the user's `--store` to a quoted command, unless its words send the user to another node.
     guard count > 1 else {
-      return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load"
+      return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load" + limit
     }
     return "this load has called \(count) nodes; at the last one, and then at each other node, "
-      + "\(command) prints the writes that undo its part"
+      + "\(command) prints the writes that undo its part" + limit
   }
 }

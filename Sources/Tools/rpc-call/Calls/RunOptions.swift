@@ -41,6 +41,7 @@ struct RunOptions {
     guard let once, request.problem == nil || nextID != nil else { return request }
     var request = request
     request.options.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
+    if nextID == nil, let first = request.options.id { load?.noteSeries(first.series) }
     nextID = request.options.id
     nextID?.number += 1
     if let key = once.key, request.problem == nil {

@@ -64,7 +64,7 @@ struct BatchReport {
     tally.forbidsRepeat && status == .temporary ? .integrity : status
   }
 
-  private var undo: String? { tally.mayHaveWritten ? load?.advice : nil }
+  private var undo: String? { tally.mayHaveWritten ? load?.advice(isResumed: tally.hasRepeats) : nil }
 
   private func noteOutcomes() {
     if let repeats = tally.summaryOfRepeats { Messages.warning(repeats) }

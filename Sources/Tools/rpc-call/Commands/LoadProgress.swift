@@ -19,7 +19,7 @@ struct LoadProgress: Sendable {
       problem.hints.append("\(next) may have taken effect, too" + (needsCare ? "; look before you repeat any" : ""))
     }
     if !needsCare, let hint = once?.resumption ?? tally.next(unanswered: rest.line) { problem.hints.append(hint) }
-    if let advice = load?.advice { problem.hints.append(advice) }
+    if let advice = load?.advice(isResumed: tally.hasRepeats) { problem.hints.append(advice) }
     Messages.report(problem)
   }
 }

@@ -202,7 +202,8 @@ package struct WriteBatch {
       guard !operations.isEmpty else { return try node.base.advance() }
       let start = load == nil ? nil : node.base.local?.length
       try node.append(operations, as: origin)
-      if let load, let start { try LoadNotes(of: load, at: node).add(start..<start + UInt64(operations.count)) }
+      guard let load, let start else { return }
+      for name in load.parts { try LoadNotes(of: name, at: node).add(start..<start + UInt64(operations.count)) }
     } catch {
       throw Failed(cause: error)
     }
