@@ -77,7 +77,7 @@ struct TimeCheck {
     case .unfinished(let reason):
       Messages.warning("gave up checking whether an expression has compared times as text: \(reason)")
     }
-    Messages.hint("put `collate time` after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")
+    Messages.hint("put COLLATE time after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")
   }
 
   private func runTwin() -> Outcome {
