@@ -37,7 +37,7 @@ struct DiffCommand: ParsableCommand {
   var after: LengthArgument?
 
   func validate() throws {
-    if load == nil, before == nil { throw ValidationError("the length before is missing") }
+    if load == nil, before == nil { throw ValidationError("missing expected argument '<before>'") }
     if load != nil, before != nil || !undoes { throw ValidationError("--load needs --undo, and takes no lengths") }
   }
 
