@@ -29,6 +29,6 @@ struct AdminAddWriterCommand: AuditedCommand {
     var node = try RunCommand.parse(runOptions)
     (node.location, node.options) = (location, options)
     try performAudited()
-    if NodeLock.holder(directory: try location.resolve().path) == nil { try node.run() }
+    if NodeLock.holder(directory: try location.resolve().path) == nil { try node.run(given: runOptions) }
   }
 }

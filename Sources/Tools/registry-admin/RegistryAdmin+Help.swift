@@ -28,6 +28,12 @@ extension RegistryAdmin: ToolHelp {
       registry-admin run --store b --name b --listen 127.0.0.1:9002 --drives \
         --join "$(registry-admin invite --no-vote)"
     """#,
+    "options": """
+    Show the saved options, and those of the last run:
+      registry-admin options
+    Save an audit log for the next `start` or `run --saved`:
+      registry-admin options --write-log audit.ndjson
+    """,
     "status": """
     Show the state of the node:
       registry-admin status

@@ -16,7 +16,7 @@ struct RegistryAdmin: ToolCommand {
       CommandGroup(
         name: "Setup",
         subcommands: [
-          InitCommand.self, KeyCommand.self, SchemaCommand.self, RetentionCommand.self,
+          InitCommand.self, KeyCommand.self, SchemaCommand.self, RetentionCommand.self, OptionsCommand.self,
           ConfigCommand.self,
           FetchProgramsCommand.self, StageOptionsCommand.self,
         ]),

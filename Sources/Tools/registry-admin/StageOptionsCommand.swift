@@ -15,22 +15,26 @@ struct StageOptionsCommand: ParsableCommand {
   var words: [String] = []
 
   private static let ofInit: Set = [
-    "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex",
+    "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex", "--no-create",
   ]
 
   func run() throws {
     if stage == "last-run" { return try compareWithLastRun() }
+    let words = try words.contains("--saved") ? RunCommand.parse(words).addingSavedOptions(to: words) : words
     guard NodeStage(rawValue: stage) != nil || stage == "init" || stage == "check" else {
       throw ValidationError("no stage is called \(stage)")
     }
     // A value goes where its option goes. A word without one is left to the check.
     var isTaken = stage == "check"
     var taken = words.filter { word in
-      if word.hasPrefix("-"), word != "-" { isTaken = takes(String(word.prefix { $0 != "=" })) }
+      if word.hasPrefix("-"), word != "-" { isTaken = takes(String(word.prefix { $0 != "=" }), among: words) }
       return isTaken
     }
-    if stage == "check", words.contains(where: { $0.hasPrefix("--join") }) { taken.append("--joins") }
-    if stage == "check", words.contains("--private") { taken.append("--founds-private") }
+    if stage == "check" {
+      taken += RunCommand.plan(
+        joins: words.contains { $0.hasPrefix("--join") || $0 == "--no-create" }, isPrivate: words.contains("--private"),
+        starts: !words.contains("--check") && !words.contains("--version"))
+    }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
   }
 
@@ -39,11 +43,13 @@ struct StageOptionsCommand: ParsableCommand {
     let command = try RunCommand.parse(words)
     let directory = try command.location.resolve().path
     guard NodeLock.holder(directory: directory) == nil else { return }
-    if !words.contains("-q"), !words.contains("--quiet") { command.warnOfLosses() }
-    LastRun(directory: directory).propose(try OptionList(words: command.serverOptions))
+    guard !words.contains("-q"), !words.contains("--quiet") else { return }
+    if command.usesSavedOptions { return try RunCommand.parse(command.addingSavedOptions(to: words)).warnOfLosses() }
+    command.warnOfUnusedOptions(given: words)
+    command.warnOfLosses()
   }
 
-  private func takes(_ option: String) -> Bool {
+  private func takes(_ option: String, among words: [String]) -> Bool {
     if Self.ofInit.contains(option) { return stage == "init" }
     if stage == "init", option == "--listen" || option.hasPrefix("--cluster") {
       return words.contains { $0.hasPrefix("--cluster") }

@@ -1,7 +1,10 @@
 import ArgumentParser
+import Autobase
 import ByteCoding
 import Corestore
+import Glibc
 import HTTP
+import Hypercore
 import ModelHub
 import NodeHTTP
 import RegistryCalls
@@ -104,6 +107,11 @@ struct RPCServe: ToolCommand {
     help: ArgumentHelp("With --check: the store will have a private database.", visibility: .hidden))
   var foundsPrivate = false
 
+  @Flag(
+    name: .customLong("before-start"),
+    help: ArgumentHelp("With --check: if the store has no database yet, also try the addresses.", visibility: .hidden))
+  var precedesStart = false
+
   @OptionGroup var readiness: ReadinessOptions
 
   func validate() throws {
@@ -145,14 +153,15 @@ struct RPCServe: ToolCommand {
   }
 
   func run() throws {
+    SQLiteLibrary.countNoMemory()
     let nodes = try callsOnly ? .none : dht.serverNodes()
-    try requireNamedWriters(nodes)
+    let leavesAccessToGrants = try leavesAccessToGrants()
+    if !leavesAccessToGrants { try requireNamedWriters(nodes) }
     if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
     try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
     let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
     let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
-    if checksOnly { return }
-    SQLiteLibrary.countNoMemory()
+    if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : () }
     for address in addresses { try address.checkPlace() }
     var configuration = try node.configuration(stage: callsOnly ? .calls : nil, tokenFile: http.tokenFile)
     voting.apply(to: &configuration.driver)
@@ -203,12 +212,22 @@ struct RPCServe: ToolCommand {
       }
     }
     try daemon.run(host, extra: service, keyPair: keyPair, configuration) {
-      if let path, !callsOnly, let options = try? OptionList(words: ProcessArguments.rest) {
-        LastRun(directory: path).record(options)
-        NodeLog(directory: path).rotateInBackground()
-      }
+      if let path, !callsOnly { NodeLog(directory: path).rotateInBackground() }
       readiness.announce()
     }
+  }
+
+  /// Fails as the node would, if the store has no database yet.
+  private func tryFirstStart(_ clusterAddresses: [TransportAddress]?) throws {
+    let directory = try location.resolve().path
+    guard NodeLock.holder(directory: directory) == nil, try !location.hasDatabase() else { return }
+    // This reads the files of permissions and tokens.
+    _ = try node.configuration(stage: nil, tokenFile: http.tokenFile)
+    let trial = FirstStartTrial(directory: directory)
+    try writeLog.map(trial.append)
+    // A node without --listen takes another port if the default port is in use.
+    let own = clusterAddresses ?? (usesStandardAddress ? [] : addresses)
+    try trial.listen(at: own + [http.listen?.address].compactMap(\.self))
   }
 
   /// A stage leaves that address to the stage for peers.
@@ -220,14 +239,24 @@ struct RPCServe: ToolCommand {
 
   /// Whether the node needs no option about access: its database has grants or was made private, or it is part of a
   /// cluster, whose grants it may not have yet. Other machines can then write only with a grant.
-  private var leavesAccessToGrants: Bool {
+  ///
+  /// - Throws: if the store cannot be read, since the options are then not at fault.
+  private func leavesAccessToGrants() throws -> Bool {
     if node.cluster.isGiven || checksOnly && (joins || foundsPrivate) { return true }
-    guard keyFile == nil, let store = try? location.open(isReadOnly: true) else { return false }
-    let isLeft = try? store.read {
-      let node = try RegistryNode(store)
-      return try node.privacy() != Privacy() || node.joined() != nil || node.settings().isRestricted()
+    // A server of commands has no store, and a check needs none to be named.
+    guard keyFile == nil, let directory = try? location.resolve().path else { return false }
+    let isLeft = try location.readDatabase(mayChange: !checksOnly || precedesStart) { store in
+      do {
+        let node = try RegistryNode(store)
+        return try node.base.isRecovering || node.privacy() != Privacy() || node.joined() != nil
+          || node.settings().isRestricted()
+      } catch is LogError {
+        // The grants may be in the blocks that the node has yet to fetch.
+        return true
+      }
     }
-    return isLeft == true
+    // A store that has lost its database gets its grants back from its peers.
+    return isLeft ?? (access(directory + "/secrets/registry.note", F_OK) == 0)
   }
 
   static let grantHint =
@@ -238,7 +267,7 @@ struct RPCServe: ToolCommand {
     let place =
       addresses.first { !$0.isLocal }.map { "\($0)" }
       ?? (nodes.isLocal ? nil : "this server through the DHT")
-    if !node.namesWriters, let place, !leavesAccessToGrants {
+    if !node.namesWriters, let place {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",
         hints: (keyFile == nil ? [Self.grantHint] : []) + [

@@ -32,7 +32,25 @@ package enum NodeStage: String, CaseIterable, Sendable {
     }
   }
 
-  package var absence: String { "the stage \(rawValue), which is not running: `\(command)` starts it" }
+  /// Whether an option has its effect through this stage. Of the stages that take an option, only one is responsible for it.
+  package func isResponsible(for option: String) -> Bool {
+    if option == "--apply" || option == "--view" { return self == .order }
+    if option == "--drives" { return self == .peers }
+    return self == [.calls, .peers, .order].first { $0.takes(option) }
+  }
+
+  /// The command that runs the stage with the options of its last run.
+  package var repeatingCommand: String { "registry-admin run --stage \(rawValue)" }
+
+  /// Names the missing stage, and the command that brings the stage back as it ran.
+  package func absence(in directory: String) -> String {
+    let lines = readStateFile(lastRunPath(in: directory))?.split(separator: UInt8(ascii: "\n")) ?? []
+    let hadOptions = lines.contains { $0.first == UInt8(ascii: "-") }
+    return "the stage \(rawValue), which is not running: `\(hadOptions ? repeatingCommand : command)` starts it"
+  }
+
+  /// The file with the options of the stage's last run, one on each line.
+  package func lastRunPath(in directory: String) -> String { directory + "/node.last-run." + rawValue }
 
   /// The file in the store's folder that the stage locks, and in which it keeps its ``StageNote``.
   package func path(in directory: String) -> String { directory + "/node." + rawValue }

@@ -148,7 +148,9 @@ package final class NodeServer: @unchecked Sendable {
     let relay = (host?.stage == .peers ? host?.relay : nil).map { socket in
       RPCRelay(
         to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
-        onMiss: { [reporter] in reporter.refused("callers are sent away: they need \(NodeStage.calls.absence)") })
+        onMiss: { [reporter, directory = host?.directory ?? ""] in
+          reporter.refused("callers are sent away: they need \(NodeStage.calls.absence(in: directory))")
+        })
     }
     let router = CallRouter(host, extra, relay, isOfStore: isOfStore, on: loop)
     return waiting { [self, settings, host = isOfStore ? nil : host] in

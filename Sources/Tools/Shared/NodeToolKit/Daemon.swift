@@ -58,6 +58,7 @@ package struct Daemon {
     }
     LogTime.begin()
     let unfinished = server.serve(until: termination, statusRequests: statusRequests) {
+      if let host { NodeRecord(directory: host.directory).recordRun(of: configuration.stage, reporter) }
       ready()
       Messages.goOnUnread()
     }
@@ -76,6 +77,7 @@ extension NodeConfiguration {
     var configuration = Self(stage: stage)
     configuration.cacheByteCount = try Settings.cacheByteCount()
     configuration.programs = { StorePrograms(of: $0, isOfNode: true) }
+    configuration.problems = { LostProtections(of: $0, directory: $1).problems }
     return configuration
   }
 }

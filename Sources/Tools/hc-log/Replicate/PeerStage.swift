@@ -38,9 +38,6 @@ struct PeerStage: ParsableArguments {
     let host = try NodeHost(store, directory: directory, configuration, reporter)
     daemon.dht = (try nodes.isChosen ? nodes : command.dht.or(host.joined?.dht).serverNodes(), command.udp.port)
     try Daemon.check(command.listen, peers: command.connect, nodes: daemon.dht.nodes)
-    try daemon.run(host, keyPair: host.keyPair, configuration) {
-      LastRun(directory: directory).confirm()
-      command.readiness.announce()
-    }
+    try daemon.run(host, keyPair: host.keyPair, configuration) { command.readiness.announce() }
   }
 }

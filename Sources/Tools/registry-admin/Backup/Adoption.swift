@@ -2,6 +2,7 @@ import Autobase
 import Corestore
 import Glibc
 import JSON
+import NodeToolKit
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -26,7 +27,7 @@ extension AdoptCommand {
         ])
     }
     if !isDryRun {
-      try SavedOptions.setAside(in: path)
+      try NodeRecord(directory: path).setAside()
       try Corestore.adopt(directory: path) { try askPeersFirst($0) }
       if isForced { _ = RefusedClone(directory: path).forget() }
     }

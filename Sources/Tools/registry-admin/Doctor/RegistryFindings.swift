@@ -1,4 +1,5 @@
 import Autobase
+import NodeToolKit
 import Registry
 import RegistryNode
 import ToolKit
@@ -8,7 +9,7 @@ struct RegistryFindings {
   let report: NodeReport
   let options: OutputOptions
 
-  var all: [Finding] { database + waits + members + backups + [verdict] }
+  var all: [Finding] { database + waits + members + backups + protections + [verdict] }
 
   private var database: [Finding] {
     guard let definition = report.schema.own else { return [] }
@@ -23,8 +24,8 @@ struct RegistryFindings {
   }
 
   private var waits: [Finding] {
-    guard !report.status.waits.isEmpty else { return [.ok(report.schema.noun, "everything is indexed and signed")] }
-    return report.status.waits.map { wait in
+    guard !report.shownWaits.isEmpty else { return [.ok(report.schema.noun, "everything is indexed and signed")] }
+    return report.shownWaits.map { wait in
       Finding(
         check: report.schema.noun, result: wait.isLasting ? .warn : .ok,
         text: "waits for \(report.nodes.beside(wait.text))")
@@ -54,6 +55,12 @@ struct RegistryFindings {
   private var backups: [Finding] {
     guard report.status.clusterBackup?.isAbandoned == true else { return [] }
     return [.warn("backup", "no member has --backup any more", hint: ClusterBackupStatus.remedy)]
+  }
+
+  private var protections: [Finding] {
+    let texts = report.lostProtections.texts
+    // One restart brings all protections back, so only the last finding has the hint.
+    return texts.map { .warn("options", $0, hint: $0 == texts.last ? report.lostProtections.remedy : nil) }
   }
 
   private var verdict: Finding {

@@ -31,6 +31,9 @@ struct FoundingOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Create a database of your own from this schema file.", valueName: "file"))
   var schema: String?
 
+  @Flag(name: .customLong("no-create"), help: "Never create a database: refuse an empty store, unless the node joins.")
+  var neverCreates = false
+
   func validate() throws {
     let given = [("--join", join != nil), ("--join-file", joinFile != nil), ("--cluster", cluster.isGiven)].filter(\.1)
     // All nodes of a cluster have the same options, and one of them creates the database.

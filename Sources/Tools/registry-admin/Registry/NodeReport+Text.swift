@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import NodeToolKit
 import RegistryNode
 import ToolKit
 
@@ -87,8 +88,10 @@ extension NodeReport {
       table.add("waits to join", advise("\(key): \(advice)"))
     }
     for problem in status.memberProblems { table.add("problem", advise(problem.text)) }
+    for text in lostProtections.texts { table.add("unprotected", SafeText.line(text)) }
+    if let remedy = lostProtections.remedy { table.add("to mend", SafeText.line(advise(remedy))) }
     if status.waits.isEmpty { table.add("waits for", status.waitsText) }
-    for wait in status.waits { table.add("waits for", advise(wait.text)) }
+    for wait in shownWaits { table.add("waits for", advise(wait.text)) }
     try table.write(to: output)
     guard !members.isEmpty else { return }
     try output.line()

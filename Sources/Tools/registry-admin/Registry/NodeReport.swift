@@ -30,6 +30,7 @@ struct NodeReport {
   /// The names of the nodes, and which of them are up.
   let nodes: KnownNodes
   let answer: LiveStatus.Answer
+  let lostProtections: LostProtections
 
   var space: StoreSpace {
     var space = StoreSpace(of: storage, trash: status.live?.copies?.trashByteCount)
@@ -52,9 +53,10 @@ struct NodeReport {
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     schema = try KnownSchema(node)
+    lostProtections = LostProtections(of: node, directory: directory)
     let others =
       NodeWait.ofStore(in: directory) + [answer.silence(processID: holder)].compactMap(\.self)
-      + NodeStage.waits(directory: directory)
+      + NodeStage.waits(directory: directory) + lostProtections.problems
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
@@ -90,7 +92,7 @@ struct NodeReport {
   /// Addresses from the command line of the node. Its status has no Unix sockets, and in stages no HTTP address.
   private func values(of option: String, in stage: NodeStage) -> [String] {
     guard let process = isStaged ? stages.first(where: { $0.stage == stage })?.processID : processID,
-      let list = try? OptionList(words: Array(ProcessArguments.of(process).drop { !$0.hasPrefix("-") }))
+      let list = try? OptionList(commandLine: ProcessArguments.of(process))
     else { return [] }
     return list[option].options.compactMap(\.value).map { text in
       guard case .unix(let path)? = TransportAddress(text), !text.hasPrefix("http:") else { return text.withHost }
@@ -99,6 +101,9 @@ struct NodeReport {
   }
 
   var system: AutobaseStatus.View? { base.views.last }
+
+  /// What the node waits for, without the lost protections, which have rows of their own.
+  var shownWaits: [NodeWait] { status.waits.filter { $0.knownReason != .unprotected } }
 
   /// The node's verdict, and the one problem that it cannot report itself.
   var problems: [NodeWait] {
@@ -157,6 +162,7 @@ struct NodeReport {
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })
     object["problems"] = .array(problems.map { $0.problemJSON(options.text) })
+    object["lostProtections"] = .array(lostProtections.all.map(\.json))
     status.addStopVerdict(on: keys.local, to: &object)
     return .object(object)
   }

@@ -32,13 +32,19 @@ struct Setup {
         hint: "to join, leave out --schema: the node gets the schema from its peers")
     }
     let checkpoint = founding.system?.key
-    if checkpoint != nil, bootstrap == nil, (try? RegistryNode.baseKey(in: location.open(isReadOnly: true))) == nil {
+    if checkpoint != nil, bootstrap == nil, try !location.hasDatabase() {
       throw ToolError(.usage, "--system needs --base, or the store of a node")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
     let cluster = try founding.cluster.read()
+    let needsDatabase = founding.neverCreates && bootstrap == nil && cluster == nil
+    let folder = try location.resolve().path
+    let isEmpty = ["/store.db", "/secrets/seed"].allSatisfy { access(folder + $0, F_OK) != 0 && errno == ENOENT }
+    if needsDatabase, isEmpty { throw Self.noDatabase(in: folder) }
     let store = try location.open(create: true)
     let isNew = try !RegistryNode.hasRegistry(store)
+    // A store that has kept its secrets creates nothing: the node waits for its peers to send the database back.
+    if needsDatabase, isNew, try !store.hasEarlierPrimaryKey() { throw Self.noDatabase(in: folder) }
     if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
     let found = try database(of: cluster, for: store)
     bootstrap = found?.registry ?? bootstrap
@@ -124,6 +130,17 @@ struct Setup {
     }
   }
 
+  private static func noDatabase(in folder: String) -> ToolError {
+    ToolError(
+      .refused, "\(folder) has no database, and --no-create forbids a new one",
+      hints: [
+        "if the store is on another disk, mount that disk",
+        "to join a cluster, add --join with what `registry-admin invite` prints on a member",
+        "if no member is left, `registry-admin restore --new-cluster` takes a backup",
+        "`registry-admin init` creates a new, empty database",
+      ])
+  }
+
   /// Tools read a view that `hdb-view apply` has made only while its store has no database.
   private func refuseToHideCopy(in store: Corestore) throws {
     guard try store.has(name: RegistryView.name) else { return }
@@ -149,7 +166,7 @@ struct Setup {
     }
     guard let cluster else { return nil }
     return try withExtendedLifetime(NodeLock(directory: directory)) {
-      try ClusterFormation(cluster)
+      try ClusterFormation(cluster, mayCreate: !founding.neverCreates)
         .wait(listeningAt: cluster.listenAddresses(listen), Reporter(isVerbose: false, isJSON: options.json))
     }
   }

@@ -10,7 +10,7 @@ struct NodeRole {
   let (isFounder, isRecovering, isJoining): (Bool, Bool, Bool)
   let (noun, text, serverKey): (String, String, String)
 
-  /// Nil for a store without a database.
+  /// Nil for a store without a database, and for a store that cannot be read, whose node reports the cause.
   init?(in location: StoreLocation) {
     guard let store = try? location.open(isReadOnly: true), let found = try? store.read({ try Self(store) }) else {
       return nil

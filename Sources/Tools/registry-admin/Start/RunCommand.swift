@@ -1,4 +1,5 @@
 import ArgumentParser
+import Corestore
 import Glibc
 import NodeServer
 import NodeToolKit
@@ -14,6 +15,18 @@ struct RunCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
   @OptionGroup var founding: FoundingOptions
+
+  @Flag(name: .customLong("saved"), help: "Also use the options that `start` or `options` has saved in the store.")
+  var usesSavedOptions = false
+
+  @Option(help: ArgumentHelp("Run only this stage, with the options of its last run.", valueName: "stage"))
+  var stage: NodeStage?
+
+  @Option(
+    name: .customLong("without"), parsing: .unconditionalSingleValue,
+    help: ArgumentHelp("With --saved or --stage: leave this option out; repeatable.", valueName: "option"),
+    transform: SavedOptions.name)
+  var dropped: [String] = []
 
   @Argument(
     parsing: .allUnrecognized,
@@ -32,27 +45,76 @@ struct RunCommand: ParsableCommand {
     --name <name>         The name of this node, which all nodes see.
     """
 
-  func run() throws {
-    let arguments = try serverArguments() + Messages.arguments
-    try check(arguments)
-    if founding.cluster.isGiven { Signals.outliveTerminal() }
-    try setUp(for: .run)
-    if NodeLock.holder(directory: try location.resolve().path) == nil { warnOfLosses() }
+  func validate() throws {
+    if usesSavedOptions, stage != nil { throw ValidationError("only one of --saved and --stage can be given") }
+    if !dropped.isEmpty, !usesSavedOptions, stage == nil { throw ValidationError("--without needs --saved or --stage") }
+  }
+
+  func run() throws { try run(given: Array(ProcessArguments.rest.drop { $0 != "run" }.dropFirst())) }
+
+  /// - Parameter words: those from which this command was parsed.
+  func run(given words: [String]) throws {
+    if let stage {
+      let directory = try location.resolve().path
+      try SavedOptions.refuseAsRoot(in: directory)
+      return try StageRestart(stage: stage, directory: directory).run(
+        given: Self.overrides(in: words), dropped: dropped)
+    }
+    let command = try usesSavedOptions ? Self.parsed(addingSavedOptions(to: words)) : self
+    let arguments = try command.serverArguments() + Messages.arguments
+    try command.check(arguments, starts: true)
+    if command.founding.cluster.isGiven { Signals.outliveTerminal() }
+    try command.setUp(for: .run)
+    if NodeLock.holder(directory: try location.resolve().path) == nil {
+      if !usesSavedOptions { warnOfUnusedOptions(given: words) }
+      command.warnOfLosses()
+    }
+    try Self.become(arguments)
+  }
+
+  /// Replaces this process with a tool.
+  static func become(_ arguments: [String]) throws {
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }
-    execvp(Self.server, &words)
+    execvp(System.sibling(arguments[0]) ?? arguments[0], &words)
     throw ToolError.system(
-      "cannot start rpc-serve", errno, hint: "it must be beside registry-admin or on the PATH")
+      "cannot start \(arguments[0])", errno, hint: "it must be beside registry-admin or on the PATH")
+  }
+
+  /// The words of a command line with `--saved`, with the saved options in place of that flag.
+  func addingSavedOptions(to words: [String]) throws -> [String] {
+    let record = NodeRecord(directory: try location.resolve().path)
+    try SavedOptions.refuseAsRoot(in: record.directory)
+    guard let saved = try SavedOptions.read(record, hasDatabase: location.hasDatabase()) else {
+      throw ToolError(
+        .usage, "no options are saved in \(record.directory)",
+        hints: ["`registry-admin options --listen ADDRESS` saves the first one"] + SavedOptions.hintsForCopy(record))
+    }
+    let all = try saved.filter { !dropped.contains($0.name) }.updated(with: Self.overrides(in: words))
+    return ["--store", record.directory] + all.words
+  }
+
+  /// The options of a command line that take the place of recorded options.
+  private static func overrides(in words: [String]) throws -> OptionList {
+    // The value of --without may look like an option.
+    let pairs = zip([""] + words, words).filter { $0 != "--without" && $1 != "--without" }
+    return try OptionList(words: pairs.map(\.1))
+      .filter { !["--store", "--saved", "--stage", "--without"].contains($0.name) }
+  }
+
+  private static func parsed(_ words: [String]) throws -> Self {
+    // The parser's own error would show the usage of `run`.
+    do { return try parse(words) } catch  where exitCode(for: error) == .validationFailure {
+      throw ValidationError(message(for: error))
+    }
   }
 
   /// The command for these options, if the server takes them, too.
-  static func checked(_ words: [String]) throws -> Self {
-    let command: Self
-    // The parser's own error would show the usage of `run`.
-    do { command = try parse(words) } catch  where exitCode(for: error) == .validationFailure {
-      throw ValidationError(message(for: error))
-    }
-    try command.check(command.serverArguments() + Messages.arguments)
+  ///
+  /// - Parameter starts: whether the node is about to start.
+  static func checked(_ words: [String], starts: Bool = false) throws -> Self {
+    let command = try parsed(words)
+    try command.check(command.serverArguments() + Messages.arguments, starts: starts)
     return command
   }
 
@@ -70,27 +132,42 @@ struct RunCommand: ParsableCommand {
 
   /// - Parameter known: the names of options whose change the user is told of anyway.
   func warnOfLosses(except known: [String] = []) {
+    // The server has checked these options.
     guard let path = try? location.resolve().path, let given = try? OptionList(words: serverOptions) else { return }
-    for text in LastRun(directory: path).losses(in: given, except: known) {
-      guard options.json else {
-        Messages.warning(text)
-        continue
-      }
-      Reporter(isVerbose: false, isJSON: true).notice(text, event: "last-run")
-    }
+    for text in NodeRecord(directory: path).warnings(forRunWith: given, except: known) { warn(text) }
+  }
+
+  func warnOfUnusedOptions(given words: [String]) {
+    // The server has checked these options.
+    guard let path = try? location.resolve().path, let given = try? OptionList(words: words) else { return }
+    NodeRecord(directory: path).warningOfUnusedOptions(forRunWith: given).map(warn)
+  }
+
+  private func warn(_ text: String) {
+    guard options.json else { return Messages.warning(text) }
+    Reporter(isVerbose: false, isJSON: true).notice(text, event: "last-run")
   }
 
   /// The values of the server's `--listen`.
   var listen: [ListenAddress] {
-    let words = serverOptions.flatMap { $0.hasPrefix("--listen=") ? ["--listen", String($0.dropFirst(9))] : [$0] }
-    return zip(words, words.dropFirst()).compactMap { $0 == "--listen" ? ListenAddress(argument: $1) : nil }
+    // The server has checked these options.
+    let given = (try? OptionList(words: serverOptions)) ?? OptionList()
+    return given["--listen"].options.compactMap { $0.value.flatMap(ListenAddress.init(argument:)) }
+  }
+
+  /// The flags that tell `rpc-serve --check` what is going to happen to the store.
+  ///
+  /// - Parameter joins: whether the node gets its database from elsewhere, if the store has none.
+  static func plan(joins: Bool, isPrivate: Bool, starts: Bool) -> [String] {
+    [("--joins", joins), ("--founds-private", isPrivate), ("--before-start", starts)].filter(\.1).map(\.0)
   }
 
   /// Lets the server check its options, and report what is wrong with them.
-  private func check(_ arguments: [String]) throws {
+  private func check(_ arguments: [String], starts: Bool) throws {
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
-    let plan =
-      (founding.join ?? founding.joinFile) != nil ? ["--joins"] : founding.isPrivate ? ["--founds-private"] : []
+    let isInvited = (founding.join ?? founding.joinFile) != nil
+    let joins = try isInvited || founding.neverCreates && !location.hasDatabase()
+    let plan = Self.plan(joins: joins, isPrivate: founding.isPrivate, starts: starts)
     let words = ([arguments[0], "--check"] + arguments[1...] + plan).map { (word: String) in strdup(word) } + [nil]
     defer { for word in words { free(word) } }
     var (process, status) = (pid_t(), Int32())

@@ -4,65 +4,77 @@ import NodeToolKit
 import RegistryNode
 import ToolKit
 
-/// The options with which `start` runs a node: those in the store's file, as the command line changes them.
+/// The saved options of a store, as the command line of `start` or `options` changes them.
 struct SavedOptions {
-  /// All for this start, including those that are not saved.
+  /// All options for this start, including those that are not saved.
   let all: OptionList
-  private let directory: String
+  private let record: NodeRecord
   private let old: OptionList?
   private let new: OptionList
-
+  private let dropped: [String]
   private let hasDatabase: Bool
 
-  private static let file = "/node.options"
-  private static let fileOfOriginal = "/node.options.original"
-  /// These have done their work once the store has a database. An invitation is a secret, too.
-  private static let ofFirstStart: Set = ["--join", "--join-file", "--base", "--schema", "--private", "--system"]
-  /// `start` decides these itself.
+  private var directory: String { record.directory }
+
+  /// The command that uses the saved options decides these itself.
   private static let reserved: Set = [
-    "--check", "--ready-fd", "--calls-only", "-s", "--store", "--storage", "--json", "-h", "--help", "--version", "-q",
-    "--quiet", "--errors",
+    "--check", "--ready-fd", "--calls-only", "--store", "--json", "-h", "--help", "--version", "-q", "--quiet",
+    "--errors",
+    "--saved", "--stage", "--without",
   ]
 
-  init(directory: String, given: OptionList, dropped: [String], hasDatabase: Bool) throws {
-    if let name = given.names.first(where: Self.reserved.contains) {
-      throw ValidationError("start does not take \(name); `registry-admin run` does")
+  /// The name of an option as `--without` takes it, with or without its dashes.
+  @Sendable static func name(_ text: String) -> String { "--" + text.drop { $0 == "-" } }
+
+  /// The saved options that still have work to do; nil if none were ever saved.
+  static func read(_ record: NodeRecord, hasDatabase: Bool) throws(ToolError) -> OptionList? {
+    let saved = try record.saved()?.filter { !hasDatabase || !$0.actsOnStore }
+    if let name = saved?.names.first(where: reserved.contains) {
+      throw ToolError(.usage, "\(record.savedPath): \(name) cannot be saved")
     }
-    let dropped = dropped.map { "--" + $0.drop { $0 == "-" } }
+    return saved
+  }
+
+  init(_ record: NodeRecord, given: OptionList, dropped: [String], hasDatabase: Bool) throws {
+    if let name = given.names.first(where: Self.reserved.contains) {
+      throw ValidationError("\(name) cannot be saved; `registry-admin run` takes it")
+    }
     if let name = given.names.first(where: dropped.contains) {
       throw ValidationError("only one of \(name) and --without \(name.dropFirst(2)) can be given")
     }
-    (self.directory, self.hasDatabase) = (directory, hasDatabase)
-    old = try OptionList(file: directory + Self.file)?.filter { !hasDatabase || !Self.ofFirstStart.contains($0.name) }
-    if let name = old?.names.first(where: Self.reserved.contains) {
-      throw ToolError(.usage, "\(directory + Self.file): \(name) cannot be saved")
-    }
-    for name in dropped where old?.names.contains(name) != true { Messages.warning("\(name) is not a saved option") }
+    self.record = record
+    self.dropped = dropped
+    self.hasDatabase = hasDatabase
+    let old = try Self.read(record, hasDatabase: hasDatabase)
+    self.old = old
+    for name in dropped where old?.has(name) != true { Messages.warning("\(name) is not a saved option") }
     var all = (old ?? OptionList()).filter { !dropped.contains($0.name) }.updated(with: given.absolute)
-    // The shell of the next start may lack these variables.
-    let (hasHTTP, hasOwnFile) = (all.names.contains("--http"), System.environment("HYPERTOOLS_CONFIG") != nil)
-    for setting in [Settings.Name.dht] + (hasHTTP ? [.httpRead, .httpURL] : []) {
-      guard case let name = "--" + setting.rawValue, !(all.names + dropped).contains(name), !all.options.isEmpty,
-        let value = try hasOwnFile ? Settings().value(setting) : System.environment(setting.variable)
-      else { continue }
-      all.append(name, value)
+    if !all.options.isEmpty {
+      let hasOwnFile = System.environment("HYPERTOOLS_CONFIG") != nil
+      all = try all.addingSettings(of: nil) { setting in
+        if dropped.contains("--" + setting.rawValue) { return nil }
+        return try hasOwnFile ? Settings().value(setting) : System.environment(setting.variable)
+      }
     }
     // A node that waits for its cluster has yet to create the database.
-    let waits = !hasDatabase && all.names.contains("--cluster")
-    (self.all, new) = (all, all.filter { waits || !Self.ofFirstStart.contains($0.name) })
+    let waits = !hasDatabase && all.has("--cluster")
+    self.all = all
+    new = all.filter { waits || !$0.actsOnStore }
   }
 
   var changedNames: [String] { new.names(differingFrom: old ?? OptionList()) }
 
-  /// Finds what would otherwise show only after a database is created.
-  func requireUsable() throws(ToolError) {
+  func requireReadableFiles() throws(ToolError) {
     for option in all.options where ["--rights", "--http-tokens", "--upstream-token"].contains(option.name) {
       if let path = option.value, access(path, R_OK) != 0 {
         throw .system("cannot open \(path) of \(option.name)", errno)
       }
     }
+  }
+
+  /// A `start` without any option is more likely in the wrong folder than meant.
+  func requireAny() throws(ToolError) {
     guard old == nil, all.options.isEmpty else { return }
-    let original = directory + Self.fileOfOriginal
     throw ToolError(
       .usage, "no options are given, and none are saved in \(directory)",
       hints: (hasDatabase
@@ -70,16 +82,31 @@ struct SavedOptions {
         : [
           "there is no database; " + ToolError.hint(forEarlierStore: "."),
           "for a new, empty one, give at least an address, such as --listen 9001",
-        ]) + (access(original, F_OK) == 0 ? ["this store is a copy; \(original) has the options of its original"] : []))
+        ]) + Self.hintsForCopy(record))
   }
 
-  /// The running node may come from `run`, or be older than an edit of the file, so only its command line tells.
+  static func hintsForCopy(_ record: NodeRecord) -> [String] {
+    let isCopy = access(record.originalPath, F_OK) == 0
+    return isCopy ? ["this store is a copy; \(record.originalPath) has the options of its original"] : []
+  }
+
+  /// The node would make files that the store's owner cannot use, and run that user's commands as root.
+  static func refuseAsRoot(in directory: String) throws(ToolError) {
+    var status = stat()
+    guard geteuid() == 0, stat(directory, &status) == 0, status.st_uid != 0 else { return }
+    throw ToolError(
+      .refused, "root does not start a node on the store of another user",
+      hint: "run this command as the owner of \(directory), or start its service")
+  }
+
+  /// Refuses a running node that has other options. That node may come from `run`, or be older than an edit of the file.
   func requireSame(as process: Int32) throws(ToolError) {
     guard old != nil || !new.options.isEmpty else { return }
-    let words = ProcessArguments.of(process).drop { !$0.hasPrefix("-") }
-    let running = ((try? OptionList(words: Array(words))) ?? OptionList())
-      .filter { !Self.reserved.contains($0.name) && ($0.name != "--sync" || new.names.contains("--sync")) }
-    let names = new.names(differingFrom: running).filter { !Self.ofFirstStart.contains($0) }
+    // A command line that is not a list of options counts as one without options.
+    let running = ((try? OptionList(commandLine: ProcessArguments.of(process))) ?? OptionList())
+      .filter { !Self.reserved.contains($0.name) && ($0.name != "--sync" || new.has("--sync")) }
+    let isOfServer = { (option: OptionList.Option) in !option.actsOnStore && option.name != "--no-create" }
+    let names = new.filter(isOfServer).names(differingFrom: running.filter(isOfServer))
     guard !names.isEmpty else { return }
     let isStaged = NodeStage.allCases.contains { $0.holder(directory: directory) != nil }
     throw ToolError(
@@ -98,38 +125,48 @@ struct SavedOptions {
     }
   }
 
-  /// Saves the options before `start` runs, since the node outlives an interruption. If it fails, they are as before.
+  /// Saves the options, and drops the protections that the command line has removed on purpose.
+  func save() throws(ToolError) {
+    if !changedNames.isEmpty { try record.save(new) }
+    try finishSaving()
+  }
+
+  /// Saves the options before `start` runs, since the node outlives an interruption. If `start` fails, the options are as before.
+  ///
+  /// A store that takes no file, as on a full disk, does not keep the node from starting.
   func saving<Result>(for start: () throws -> Result) throws -> Result {
-    let names = changedNames
-    guard old == nil || !names.isEmpty else { return try start() }
-    try write(new)
+    var isSaved = true
+    do { if isChanged { try record.save(new) } } catch {
+      isSaved = false
+      Messages.warning("these options hold only for this run: \(error.message)")
+    }
     let result: Result
-    do { result = try start() } catch {
-      if let old { try write(old) } else { unlink(directory + Self.file) }
-      throw error
+    do { result = try start() } catch let failure {
+      do { if isChanged, isSaved { try record.save(old) } } catch {
+        Messages.warning("the options of this failed start stay saved: \(error.message)")
+      }
+      throw failure
     }
-    guard let old else { return result }
-    for name in names {
-      let (before, after) = (old[name].text, new[name].text)
-      Messages.note(
-        before.isEmpty ? "added \(after)" : after.isEmpty ? "dropped \(before)" : "changed \(before) to \(after)")
-    }
+    do { if isSaved { try finishSaving() } } catch { Messages.warning(error.message) }
     return result
   }
 
-  private func write(_ options: OptionList) throws(ToolError) {
-    try options.write(to: directory + Self.file, comment: "The options of `registry-admin start`, one on each line.")
+  private var isChanged: Bool { old == nil || !changedNames.isEmpty }
+
+  private func finishSaving() throws(ToolError) {
+    for name in old == nil ? [] : changedNames {
+      let before = old?[name].text ?? ""
+      let after = new[name].text
+      Messages.note(
+        before.isEmpty ? "added \(after)" : after.isEmpty ? "dropped \(before)" : "changed \(before) to \(after)")
+    }
+    let opensReading = changedNames.contains("--http-read") && new["--http-read"].options.last?.value == "anyone"
+    try record.forget(dropped + (opensReading ? ["--http-read"] : []))
   }
 
   /// The command that starts the node of a store, for a hint.
   static func startCommand(for directory: String) -> String {
-    access(directory + file, F_OK) == 0
+    access(NodeRecord(directory: directory).savedPath, F_OK) == 0
       ? "`registry-admin start`" : "`registry-admin start --listen ADDRESS`"
-  }
-
-  /// Keeps an adopted copy from starting with the addresses, backup folder and audit log of its original.
-  static func setAside(in directory: String) throws(ToolError) {
-    guard rename(directory + file, directory + fileOfOriginal) != 0, errno != ENOENT else { return }
-    throw .system("cannot rename \(directory + file)", errno)
   }
 }

@@ -19,7 +19,8 @@ struct StartCommand: ParsableCommand {
 
   @Option(
     name: .customLong("without"), parsing: .unconditionalSingleValue,
-    help: ArgumentHelp("Drop this saved option, such as backup; repeatable.", valueName: "option"))
+    help: ArgumentHelp("Drop this saved option, such as backup; repeatable.", valueName: "option"),
+    transform: SavedOptions.name)
   var dropped: [String] = []
 
   @Option(help: ArgumentHelp("How long to wait for the node at most (default: 60s).", valueName: "time"))
@@ -39,27 +40,32 @@ struct StartCommand: ParsableCommand {
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
-    let (before, lastRun) = (NodeRole(in: location), LastRun(directory: directory))
+    let record = NodeRecord(directory: directory)
+    try SavedOptions.refuseAsRoot(in: directory)
+    let hadDatabase = try location.hasDatabase()
     // An earlier start may have set the store up, and then failed.
-    let isNew = before == nil || lastRun.isCreation
+    let isNew = !hadDatabase || record.isCreation
     let saved = try SavedOptions(
-      directory: directory, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])),
-      dropped: dropped, hasDatabase: before != nil)
+      record, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])), dropped: dropped,
+      hasDatabase: hadDatabase)
     var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
-    try refuseAsRoot(in: directory)
-    if let process = try runningNode(in: directory, hasDatabase: before != nil, &patience) {
+    if let process = try runningNode(in: directory, hasDatabase: hadDatabase, &patience) {
       try saved.requireSame(as: process)
     } else {
-      try saved.requireUsable()
+      try saved.requireReadableFiles()
+      try saved.requireAny()
     }
 
     // The node must not depend on the working directory, or keep its disk from being unmounted.
     if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
     guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
     let runWords = ["--store", directory] + saved.all.words
-    let command = try saved.explainingErrors { try RunCommand.checked(runWords) }
-    let waitsForCluster = before == nil && command.founding.cluster.isGiven
+    let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
+    let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
+    let newStore = NewStore(command.location, directory: directory)
     if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
+
+    let createdLength = try newStore?.founderLength()
 
     // Of two starts at once, the second finds the node of the first.
     let lock = try NodeLog(directory: directory).open()
@@ -72,13 +78,18 @@ struct StartCommand: ParsableCommand {
       node = BackgroundNode(running: running, directory: directory, serverKey: key)
     } else {
       if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
-      if before == nil, !waitsForCluster { lastRun.recordCreation() }
+      if !hadDatabase, !waitsForCluster { record.recordCreation() }
       let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
       let awaitsDHT = command.listen.contains { $0.address == .dht }
-      node = try saved.saving {
-        try saved.explainingErrors {
-          try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
+      do {
+        node = try saved.saving {
+          try saved.explainingErrors {
+            try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
+          }
         }
+      } catch {
+        newStore?.remove(ifStillAt: createdLength)
+        throw error
       }
     }
     close(lock)
@@ -99,15 +110,6 @@ struct StartCommand: ParsableCommand {
       default: running == nil ? "resumed" : "running"
       }
     try report(outcome, after, node, in: directory)
-  }
-
-  /// The node would make files that the store's owner cannot use, and run that user's commands as root.
-  private func refuseAsRoot(in directory: String) throws(ToolError) {
-    var status = stat()
-    guard geteuid() == 0, stat(directory, &status) == 0, status.st_uid != 0 else { return }
-    throw ToolError(
-      .refused, "root does not start a node on the store of another user",
-      hint: "run this command as the owner of \(directory), or start its service")
   }
 
   /// The process of the store's node. One that is just starting or ending is given time for that.

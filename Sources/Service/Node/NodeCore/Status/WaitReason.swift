@@ -17,7 +17,7 @@ extension NodeStatus {
     case foreignPeer = "foreign-peer"
     case otherCluster = "other-cluster"
     case clusterSecret = "cluster-secret"
-    case clone, clock, indirect
+    case clone, clock, indirect, unprotected
     case notAdmitted = "not-admitted"
     case openMember = "open-member"
     case diverged, replay, stalled
@@ -46,7 +46,8 @@ extension NodeStatus {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged, .joining:
         .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
-        .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged, .otherCluster, .clone,
+        .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
+        .otherCluster, .clone,
         .backup, .compaction, .clock, .cannotVote:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,

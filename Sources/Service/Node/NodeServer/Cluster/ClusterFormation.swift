@@ -22,9 +22,14 @@ package final class ClusterFormation: RPCService {
   private static let reminderMilliseconds: UInt64 = 60_000
 
   private let cluster: NamedCluster
+  private let mayCreate: Bool
   private let keyPair = KeyPair.random()
 
-  package init(_ cluster: NamedCluster) { self.cluster = cluster }
+  /// - Parameter mayCreate: false to wait for a member, even if this node would otherwise create the database.
+  package init(_ cluster: NamedCluster, mayCreate: Bool = true) {
+    self.cluster = cluster
+    self.mayCreate = mayCreate
+  }
 
   /// Answers probes, and probes all addresses until it can decide.
   ///
@@ -115,6 +120,7 @@ package final class ClusterFormation: RPCService {
         return reply.list == cluster.list ? nil : "\(address) has another --cluster: \(reply.list)"
       }
     guard reasons.isEmpty else { return .wait(reasons) }
-    return own == cluster.addresses[0] ? .create : .wait(["\(cluster.addresses[0]) is to create the database"])
+    guard own == cluster.addresses[0] else { return .wait(["\(cluster.addresses[0]) is to create the database"]) }
+    return mayCreate ? .create : .wait(["no node has a database, and --no-create keeps this node from creating one"])
   }
 }

@@ -10,7 +10,7 @@ extension NodeStage {
 
   /// What keeps this stage from its work, given its note.
   func waits(_ note: StageNote?, in directory: String) -> [NodeWait] {
-    guard let note else { return [NodeWait(.stage, absence)] }
+    guard let note else { return [NodeWait(.stage, absence(in: directory))] }
     let rest = StageNotes.uptime - min(note.lastStepTime, StageNotes.uptime)
     // Each status request goes to the `peers` stage, which reveals sooner that it hangs.
     guard self != .peers, note.lastStepTime > 0, rest > Self.hangSeconds else { return note.waits }

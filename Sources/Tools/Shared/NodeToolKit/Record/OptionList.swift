@@ -1,6 +1,7 @@
 import Corestore
 import Glibc
 import JSON
+package import RegistryNode
 package import ToolKit
 import TransportToolKit
 
@@ -14,18 +15,46 @@ package struct OptionList: Equatable {
     package var value: String?
 
     /// The option as it is typed in a shell.
-    package var description: String { name + (value.map { " " + SafeText.word($0) } ?? "") }
+    package var description: String {
+      let placeholder = OptionList.ofFiles.contains(name) ? " PATH" : ""
+      return name + (value.map { " " + SafeText.word($0) } ?? placeholder)
+    }
+
+    /// Whether the value holds a shell command, which may have a secret in it.
+    package var isCommand: Bool { ["--exec", "--exec-lines", "--apply"].contains(name) }
+    /// Whether the option has done its work once the store has a database. An invitation is a secret, too.
+    package var actsOnStore: Bool {
+      ["--join", "--join-file", "--base", "--schema", "--private", "--system"].contains(name)
+    }
+    /// Whether the option is the default that `run` spells out for the server.
+    package var isDefault: Bool { name == "--sync" && value == "full" }
+    /// Whether the option says where others find the node.
+    var isOwnAddress: Bool { ["--listen", "--http", "--advertise"].contains(name) && value != "none" }
   }
 
   package private(set) var options: [Option] = []
 
-  private static let longNames = ["-v": "--verbose", "-b": "--base", "--bootstrap": "--base"]
+  /// The settings that a node also takes as options.
+  package static let settings: [Settings.Name] = [.dht, .httpRead, .httpURL]
+
+  private static let longNames = [
+    "-v": "--verbose", "-b": "--base", "--bootstrap": "--base", "-s": "--store", "--storage": "--store",
+    "--connect": "--peer", "--server": "--peer", "--follow": "--live",
+  ]
   private static let ofFiles: Set = [
     "--rights", "--write-log", "--backup", "--http-tokens", "--upstream-token", "--cluster-secret", "--schema",
     "--join-file",
   ]
 
   package init() {}
+
+  /// A list of one option without a value.
+  init(name: String) { append(name, nil) }
+
+  /// The options of a command line, which may begin with the names of a tool and of its command.
+  package init(commandLine: [String]) throws(ToolError) {
+    try self.init(words: Array(commandLine.drop { !$0.hasPrefix("-") }))
+  }
 
   /// The command has no other arguments, so a word without a dash is the value of the option before it.
   package init(words: [String]) throws(ToolError) {
@@ -57,6 +86,8 @@ package struct OptionList: Equatable {
     return list
   }
 
+  package func has(_ name: String) -> Bool { options.contains { $0.name == name } }
+
   package subscript(name: String) -> Self { filter { $0.name == name } }
 
   /// The names for which the two lists have other options.
@@ -68,6 +99,19 @@ package struct OptionList: Equatable {
   package func updated(with given: Self) -> Self {
     var list = filter { !given.names.contains($0.name) }
     list.options += given.options
+    return list
+  }
+
+  /// These options, and an option for each of the ``settings`` that applies to them. A later shell may lack the settings.
+  ///
+  /// - Parameter stage: nil for a node in one process.
+  package func addingSettings(of stage: NodeStage?, _ value: (Settings.Name) throws -> String?) rethrows -> Self {
+    var list = self
+    for setting in Self.settings {
+      let name = "--" + setting.rawValue
+      let applies = stage?.takes(name) != false && (setting == .dht || has("--http"))
+      if applies, !has(name), let value = try value(setting), !value.isEmpty { list.append(name, value) }
+    }
     return list
   }
 
@@ -93,8 +137,15 @@ package struct OptionList: Equatable {
       guard value[start...].hasPrefix("unix:") else { return value[..<start] + String(value[start...]).withHost }
       return value[..<start] + "unix:" + absolute(path: String(value[start...].dropFirst(5)))
     }
+    if name == "--apply" { return inWorkingDirectory(value[...]) }
     guard ["--exec", "--exec-lines"].contains(name), let end = value.firstIndex(of: "=") else { return value }
-    return value[...end] + "cd \(SafeText.word(Folder.absolute("."))) || exit; " + value[end...].dropFirst()
+    return value[...end] + inWorkingDirectory(value[end...].dropFirst())
+  }
+
+  /// A shell command that keeps the present working directory, unless the command already names a directory in this way.
+  private static func inWorkingDirectory(_ command: Substring) -> String {
+    let isPlaced = ["cd /", "cd '/"].contains(where: command.hasPrefix) && command.firstRange(of: " || exit; ") != nil
+    return (isPlaced ? "" : "cd \(SafeText.word(Folder.absolute("."))) || exit; ") + command
   }
 
   /// A path with `..` would need the working directory to stay.
@@ -124,12 +175,13 @@ package struct OptionList: Equatable {
           .usage, "\(path):\(number): not an option",
           hint: "a line has one option, such as --listen 9001, and no comment; quotes are those of a JSON string")
       }
-      if Self.ofFiles.contains(String(name)) && !value.hasPrefix("/") && value != "-"
-        || value.hasPrefix("unix:") && !value.hasPrefix("unix:/")
-      {
+      let hasValue = line.endIndex != name.endIndex
+      let isRelativeFile = Self.ofFiles.contains(String(name)) && hasValue && !value.hasPrefix("/") && value != "-"
+      let isRelativeSocket = value.hasPrefix("unix:") && !value.hasPrefix("unix:/")
+      if isRelativeFile || isRelativeSocket {
         throw ToolError(.usage, "\(path):\(number): \(name) needs an absolute path")
       }
-      append(String(name), line.endIndex == name.endIndex ? nil : value)
+      append(String(name), hasValue ? value : nil)
     }
   }
 

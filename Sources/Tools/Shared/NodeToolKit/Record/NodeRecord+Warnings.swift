@@ -1,0 +1,40 @@
+import ToolKit
+
+extension NodeRecord {
+  /// A sentence for each address and protection of the last run that a new run lacks.
+  ///
+  /// - Parameter known: the names of options whose change the user has been told of.
+  package func warnings(forRunWith given: OptionList, except known: [String] = []) -> [String] {
+    // Wrong settings and unreadable files are reported by the node itself, and by its status.
+    guard let present = try? given.absolute.addingSettings(of: nil, { try Settings().value($0) }) else { return [] }
+    let namesWriters =
+      present.has("--open-write") || Protection.allCases.contains { $0.namesWriters && present.has($0.rawValue) }
+    if mark == Self.restoredMark {
+      let lacking = (namesWriters ? [] : ["--rights"]) + ["--write-log", "--backup"].filter { !present.has($0) }
+      let text = "a backup keeps no options: if the old node had \(lacking.joined(separator: " or ")), give that again"
+      return lacking.isEmpty ? [] : [text]
+    }
+    guard let last = try? lastRun(), let expected = try? protections() else { return [] }
+    return last.names.filter { !known.contains($0) }.compactMap { name in
+      guard let protection = Protection(rawValue: name) else {
+        let lost = last[name].filter { $0.isOwnAddress && !present.options.contains($0) }
+        return lost.options.isEmpty ? nil : "the last run had \(lost.text): others may not find this node"
+      }
+      guard expected.has(name), protection.isMissing(in: present) else { return nil }
+      let consequence =
+        protection.namesWriters && !namesWriters
+        ? "unless the database has grants, every user of this machine may now write" : protection.consequence
+      return "the last run had \(last[name].text): \(consequence)"
+    }
+  }
+
+  /// The warning for a run that ignores the saved options; nil if the run has them all anyway.
+  package func warningOfUnusedOptions(forRunWith given: OptionList) -> String? {
+    let remedy = "the option --saved uses them"
+    let saved: OptionList?
+    do { saved = try self.saved() } catch { return "the saved options are unused; \(remedy), but \(error.message)" }
+    let present = given.absolute
+    let unused = (saved?.names ?? []).filter { saved?[$0] != present[$0] }
+    return unused.isEmpty ? nil : "the saved options are unused: \(unused.joined(separator: ", ")); \(remedy)"
+  }
+}

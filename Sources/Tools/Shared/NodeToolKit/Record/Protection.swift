@@ -1,0 +1,91 @@
+import NodeServer
+import RegistryNode
+import ToolKit
+import Transport
+
+/// An option whose absence does harm that nobody notices, since the node keeps serving.
+package enum Protection: String, CaseIterable {
+  case writers = "--allow-write"
+  case administrators = "--admin"
+  case rights = "--rights"
+  case tokens = "--http-tokens"
+  case tokenForReading = "--http-read"
+  case auditLog = "--write-log"
+  case backup = "--backup"
+  case backupOfSecrets = "--backup-secrets"
+  case replicas = "--drives"
+  case trash = "--trash"
+
+  /// What follows when a node runs without the option.
+  var consequence: String {
+    switch self {
+    case .writers: "that permission to write has ended"
+    case .administrators: "that permission has ended"
+    case .rights: "those permissions have ended"
+    case .tokens: "those tokens are not asked for"
+    case .tokenForReading: "HTTP may not ask readers for a token"
+    case .auditLog: "the audit log has ended"
+    case .backup: "this node makes no backups"
+    case .backupOfSecrets: "backups lack the node's secret keys"
+    case .replicas: "this node keeps no replicas of models"
+    case .trash: "deleted models stay in the trash for only \(Self.standardTrashTime / 86_400_000) days"
+    }
+  }
+
+  /// Whether the option takes the permission to write away from all callers that no option names.
+  var namesWriters: Bool { [.writers, .administrators, .rights].contains(self) }
+
+  private static let standardTrashTime = Int64(NodeDriver.Settings().trashMilliseconds)
+
+  /// Whether a node with these options has the protection.
+  private func holds(in options: OptionList) -> Bool {
+    let given = options[rawValue].options
+    switch self {
+    case .tokenForReading: return given.last?.value == "token"
+    case .trash:
+      let time = given.last?.value.flatMap { DurationArgument(argument: $0) }
+      return (time?.milliseconds ?? 0) > Self.standardTrashTime
+    default: return !given.isEmpty
+    }
+  }
+
+  /// Whether a node with these options lacks the protection, and has a use for it.
+  func isMissing(in options: OptionList) -> Bool {
+    switch self {
+    case .tokens: options.has("--http") && !holds(in: options)
+    case .tokenForReading: options.has("--http") && !holds(in: options) && !Self.asksForTokenByDefault(options)
+    case .backupOfSecrets: options.has("--backup") && !holds(in: options)
+    // Whoever names a shorter time means it.
+    case .trash: !options.has(rawValue)
+    default: !holds(in: options)
+    }
+  }
+
+  private static func asksForTokenByDefault(_ options: OptionList) -> Bool {
+    let address = options["--http"].options.last?.value.flatMap { TransportAddress($0) }
+    return !options.has("--http-read") && (options.has("--http-url") || address?.isLocal == false)
+  }
+
+  /// The protections to expect of a node from now on, given that a process of it runs with these options.
+  ///
+  /// - Parameter stage: nil for a node in one process.
+  static func expected(after options: OptionList, of stage: NodeStage?, before: OptionList) -> OptionList {
+    var expected = before
+    for protection in allCases where stage?.isResponsible(for: protection.rawValue) != false {
+      let name = protection.rawValue
+      let isWaived = protection.namesWriters && options.has("--open-write")
+      if protection.holds(in: options), !isWaived {
+        if expected[name] != options[name] { expected = expected.updated(with: options[name]) }
+      } else if options.has(name), !protection.isMissing(in: options) {
+        expected = expected.filter { $0.name != name }
+      }
+    }
+    return expected
+  }
+
+  /// The protections without the places that they write to, since a copy of a node must not be advised to use those of its original.
+  static func forCopy(_ protections: OptionList) -> OptionList {
+    let outputs = [auditLog, backup].map(\.rawValue).filter(protections.has)
+    return outputs.reduce(protections) { $0.updated(with: OptionList(name: $1)) }
+  }
+}

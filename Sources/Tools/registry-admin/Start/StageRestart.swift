@@ -1,0 +1,32 @@
+import ArgumentParser
+import Corestore
+import Glibc
+import NodeToolKit
+import RegistryNode
+import ToolKit
+
+/// `run --stage`: replaces this process with a stage of the store's node, which gets the options of its last run.
+struct StageRestart {
+  let stage: NodeStage
+  let directory: String
+
+  /// - Parameters:
+  ///   - given: options that replace those of the same name.
+  ///   - dropped: the names of options to leave out.
+  func run(given: OptionList, dropped: [String]) throws {
+    guard let last = try NodeRecord(directory: directory).lastRun(of: stage) else {
+      throw ToolError(
+        .refused, "the options of the stage \(stage.rawValue) are not recorded in \(directory)",
+        hint: "run `\(stage.command)` with the options that the stage needs")
+    }
+    let options = last.filter { !dropped.contains($0.name) }.updated(with: given.absolute)
+    // The record has these settings as options, if the stage had them.
+    for setting in OptionList.settings { unsetenv(setting.variable) }
+    let command = stage.command.split(separator: " ").map(String.init)
+    let shown = options.filter { !$0.isCommand }
+    if !shown.options.isEmpty, !options.has("--json") { Messages.note("the stage \(stage.rawValue) has \(shown.text)") }
+    try RunCommand.become(command + ["--store", Folder.absolute(directory)] + options.words + Messages.arguments)
+  }
+}
+
+extension NodeStage: ExpressibleByArgument {}
