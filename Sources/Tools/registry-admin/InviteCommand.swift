@@ -56,6 +56,7 @@ struct InviteCommand: AuditedCommand {
   }
 
   private func invite(_ store: Corestore, to output: Output) throws {
+    if let text = lifetime?.doubt(asAgeOf: "--expires") { Messages.warning(text) }
     let directory = try location.resolve().path
     guard let live = LiveStatus.ask(directory: directory).status else {
       throw ToolError(

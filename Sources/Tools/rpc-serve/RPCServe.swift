@@ -187,6 +187,7 @@ struct RPCServe: ToolCommand {
     }
     let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
     var daemon = try Daemon(reporter)
+    warnOfMissingUnits(reporter)
     let path = keyFile == nil ? try location.resolve().path : nil
     let host = try path.map { path in
       let store = try location.openNode()

@@ -144,7 +144,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     try prepareStore(options, setup)
     let reporter = Reporter(isVerbose: false, isJSON: false) { message in
       switch message {
-      case .bare(let text), .note(let text), .error(let text): options.onMessage(text)
+      case .bare(let text), .note(let text), .warning(let text), .error(let text): options.onMessage(text)
       case .hint, .json: break
       }
     }

@@ -38,7 +38,8 @@ package struct Daemon {
     guard !nodes.isChosen,
       listen.contains(where: { $0.address == .dht }) || peers.contains(where: { $0.address == .dht })
     else { return }
-    if let location, (try? RegistryNode(location.open(isReadOnly: true)).joined())?.dht.isEmpty == false { return }
+    let invitation = try unlessAbsent { try location.flatMap { try RegistryNode($0.open(isReadOnly: true)).joined() } }
+    if invitation?.dht.isEmpty == false { return }
     if listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
   }
@@ -49,6 +50,8 @@ package struct Daemon {
     ready: () -> Void
   ) throws {
     if configuration.driver.sharesDrives { Heap.reusesLargeBuffers() }
+    let keptSize = configuration.driver.copies.limit.map { SizeArgument(bytes: Int(clamping: $0)) }
+    if let text = keptSize?.doubt(asSpaceOf: "--keep") { reporter.warning(text, event: "unit") }
     let loop = try TransportLoop.forTool()
     if dht.nodes.isChosen { try loop.serve(in: dht.nodes, port: dht.port) }
     var configuration = configuration
@@ -89,6 +92,7 @@ extension Reporter {
       switch message {
       case .bare(let text): Messages.line(text)
       case .note(let text): Messages.note(text)
+      case .warning(let text): Messages.warning(text)
       case .error(let text): Messages.error(text)
       case .hint(let text): Messages.hint(text)
       case .json(var object):

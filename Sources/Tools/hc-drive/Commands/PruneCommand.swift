@@ -33,6 +33,7 @@ struct PruneCommand: ParsableCommand {
   }
 
   func run() throws {
+    if let text = age?.doubt(asAgeOf: "--older-than") { Messages.warning(text) }
     let (access, name) = (try registry.open(), ModelName.plain(model))
     let signed = try dryRun ? access.readFresh() : access.readToChange()
     guard try signed.notes.has(name) else { throw try signed.noVersions(name) }

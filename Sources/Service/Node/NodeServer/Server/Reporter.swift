@@ -13,6 +13,7 @@ package final class Reporter: Sendable {
     /// A line that scripts read as it is.
     case bare(String)
     case note(String)
+    case warning(String)
     case error(String)
     case hint(String)
     case json(JSONObject)
@@ -172,6 +173,11 @@ package final class Reporter: Sendable {
   /// Reports something that an operator should know.
   package func notice(_ text: String, event: String, isBare: Bool = false) {
     say(text, ["event": .string(event), "message": .string(text)], isBare: isBare)
+  }
+
+  /// Reports that the node probably does not run as its operator has intended.
+  package func warning(_ text: String, event: String) {
+    if isJSON { notice(text, event: event) } else { write(.warning(text)) }
   }
 
   /// Reports a failure after which the server continues.

@@ -10,4 +10,16 @@ extension DurationArgument {
     guard text.last == "m" else { return age }
     throw ValidationError("m could be months: write \(age.milliseconds * 30 / 60_000)d or \(text)in; \(units)")
   }
+
+  /// The warning for an option that takes an age, and that accepts the words which ``age(_:)`` refuses.
+  ///
+  /// - Returns: nil if the word can mean only one thing.
+  package func doubt(asAgeOf option: String) -> String? {
+    guard let argument, milliseconds > 0 else { return nil }
+    if argument.last == "m" {
+      return "\(option) \(argument) counts minutes, not months: write \(argument)in or \(milliseconds * 30 / 60_000)d"
+    }
+    guard argument.last?.isLetter == false else { return nil }
+    return "\(option) \(argument) has no unit, so it counts seconds: write \(argument)s, or \(argument)d for days"
+  }
 }
