@@ -33,7 +33,7 @@ struct StopCommand: ParsableCommand {
       guard kill(process, isAbrupt ? SIGKILL : SIGTERM) == 0 || errno == ESRCH else {
         throw ToolError.system("cannot stop process \(process)", errno)
       }
-      while Self.isAlive(process) {
+      while ProcessFiles(of: process).isAlive {
         guard patience.wait() else {
           throw ToolError(
             .temporary, "process \(process) has not ended within \(time)",
@@ -49,21 +49,19 @@ struct StopCommand: ParsableCommand {
     try output.line(SafeText.line(stopped.isEmpty ? "no node is running in \(directory)" : "stopped \(directory)"))
   }
 
-  /// The id in a lock file may be that of another container, so only a process that has the file open counts.
+  /// The id in a lock file may be that of another container, so only a process that holds the file counts.
   private func holder(of lock: String) throws(ToolError) -> Int32? {
+    // A lock that this user cannot read must not pass for a free one.
+    if access(lock, R_OK) != 0, errno == EACCES {
+      throw .system("cannot read \(lock)", EACCES, hint: "run this command as the owner of the store")
+    }
     // A process that has just taken the lock has yet to write its id.
     for _ in 0..<50 {
       guard let process = NodeLock.holder(of: lock) else { return nil }
-      let (folder, file) = ("/proc/\(process)/fd", FileIdentity(path: lock))
-      if System.names(in: folder).contains(where: { FileIdentity(path: "\(folder)/\($0)") == file }) { return process }
+      if ProcessFiles(of: process).holds(lock), kill(process, 0) == 0 { return process }
       usleep(10_000)
     }
     throw ToolError(
       .refused, "the node runs as another user, or in another container", hint: "stop it there, or by its supervisor")
-  }
-
-  /// A process whose parent does not collect its status stays as a zombie, which has only its first thread.
-  private static func isAlive(_ process: Int32) -> Bool {
-    access("/proc/\(process)/cwd", F_OK) == 0 || System.names(in: "/proc/\(process)/task").count > 3
   }
 }

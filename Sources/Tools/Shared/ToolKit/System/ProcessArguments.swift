@@ -1,12 +1,10 @@
-import Glibc
-
 /// The command line of this process, the tool's name first.
 package enum ProcessArguments {
   /// Swift looks for the arguments next to the environment, and finds none when a preloaded library has set a variable
   /// first. In that case they come from `/proc`.
   static let all: [String] = {
     let found = CommandLine.arguments
-    return found.isEmpty ? words(in: content(of: "/proc/self/cmdline")) : found
+    return found.isEmpty ? words(in: ProcessFiles.content(of: "/proc/self/cmdline")) : found
   }()
 
   /// The arguments after the tool's name, without ``MessageOptions``, and with an option for each server of a list.
@@ -15,12 +13,14 @@ package enum ProcessArguments {
   }
 
   /// The command line of another process; empty if it cannot be read.
-  package static func of(_ process: Int32) -> [String] { words(in: content(of: "/proc/\(process)/cmdline")) }
+  package static func of(_ process: Int32) -> [String] {
+    words(in: ProcessFiles.content(of: "/proc/\(process)/cmdline"))
+  }
 
   /// Warns about arguments that are not UTF-8: decoding changes them, so a file name would lead to another file.
   static func warn() {
     guard all.contains(where: { $0.unicodeScalars.contains("\u{fffd}") }) else { return }
-    for text in misread(in: content(of: "/proc/self/cmdline")) {
+    for text in misread(in: ProcessFiles.content(of: "/proc/self/cmdline")) {
       Messages.warning("an argument is not UTF-8, and is read as \(text)")
       Messages.hint("if it names a file, rename it or read it from standard input")
     }
@@ -36,17 +36,5 @@ package enum ProcessArguments {
 
   private static func pieces(_ line: [UInt8]) -> ArraySlice<ArraySlice<UInt8>> {
     line.split(separator: 0, omittingEmptySubsequences: false).dropLast()
-  }
-
-  private static func content(of path: String) -> [UInt8] {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return [] }
-    defer { close(file) }
-    var content: [UInt8] = []
-    var piece = [UInt8](repeating: 0, count: 1 << 16)
-    while true {
-      let count = read(file, &piece, piece.count)
-      if count > 0 { content += piece[..<count] } else if count == 0 || errno != EINTR { return content }
-    }
   }
 }
