@@ -70,7 +70,7 @@ struct AppendCommand: ParsableCommand {
   func run() throws {
     let store = try location.open()
     let target = try log.findToChange(in: store, at: location)
-    if (try? Drive.isDrive(target, in: store)) == true {
+    if try unlessAbsent({ try Drive.isDrive(target, in: store) }) == true {
       throw ToolError(
         .refused, "\(log.text) is the list of files of a drive, which could not be read after a foreign block",
         hint: "`hc-drive put DRIVE PATH FILE` adds a file")

@@ -18,9 +18,9 @@ struct OrderStage {
   /// base to follow.
   func isMeant() throws -> Bool {
     if let namespace = command.namespace { return namespace == RegistryNode.namespace }
-    guard !command.founds, command.base == nil, let store = try? command.location.open(isReadOnly: true) else {
-      return false
-    }
+    guard !command.founds, command.base == nil else { return false }
+    // On a full disk, only a store that is opened for writing may work.
+    guard let store = try unlessAbsent({ try command.location.open() }) else { return false }
     return try !store.namespace(FollowCommand.standardNamespace).has(name: "local")
       && RegistryNode.baseKey(in: store) != nil
   }

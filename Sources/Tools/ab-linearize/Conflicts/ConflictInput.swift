@@ -6,6 +6,7 @@ import Conflicts
 import Corestore
 import GraphDrawing
 import Registry
+import StoreToolKit
 import ToolKit
 
 /// The signed order that `conflicts` reads, and what that order lacks.
@@ -24,7 +25,7 @@ struct ConflictInput {
     if let (store, isKept) = try sources.openBase(), isKept,
       case let base = try store.read({ try sources.base.open(store) }), OplogEncryption(base) == nil
     {
-      guard let extent = try? StoredSignedOrder.Extent(base) else { throw noDatabase }
+      guard let extent = try unlessAbsent({ try StoredSignedOrder.Extent(base) }) else { throw noDatabase }
       (order, names) = try (StoredSignedOrder(store, extent), WriterNames(store).drawn(base.writers(), hex: hex))
       directory = try sources.location.resolve().path
       return

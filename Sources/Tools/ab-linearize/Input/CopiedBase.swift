@@ -42,7 +42,9 @@ final class CopiedBase {
     func addMembers() throws -> Bool {
       let unnamed = try hasGaps ? newestSystem().map { [$0] } ?? [] : []
       // The copy may lack blocks.
-      let listed = (systemKeys.newest.sorted() + unnamed).flatMap { (try? members($0)) ?? [] }
+      let listed = try (systemKeys.newest.sorted() + unnamed).flatMap { key in
+        try unlessAbsent { try members(key) } ?? []
+      }
       found += listed.filter { known.insert($0).inserted }
       return index < found.count
     }

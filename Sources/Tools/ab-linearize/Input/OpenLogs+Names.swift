@@ -32,7 +32,9 @@ extension OpenLogs {
   /// The key for an argument, which may be any whole key, the name of any log, or what an input is called.
   func key(_ text: String) throws -> Fixed32 {
     if let key = try? KeyIdentifier.decode(text) { return key }
-    if let reference = LogReference(argument: text), let log = try? exact(reference) { return log.key }
+    if let reference = LogReference(argument: text), let log = try unlessAbsent({ try exact(reference) }) {
+      return log.key
+    }
     return try names.key(text, among: inputs.map(\.key))
   }
 }

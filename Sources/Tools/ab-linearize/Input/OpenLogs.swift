@@ -204,7 +204,7 @@ final class OpenLogs {
   /// Whether a log holds a view, which cannot be an input.
   private func isOutput(_ log: any CausalLog) throws -> Bool {
     if manifest(log.key).map(ViewIdentity.isOfView) == true { return true }
-    guard log.length > 0, let first = try? log.block(at: 0) else { return false }
+    guard log.length > 0, let first = try unlessAbsent({ try log.block(at: 0) }) else { return false }
     return NodeFormat.detect(firstBlock: first)?.role == .output
   }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autobase
 import Corestore
+import HypercoreCrypto
 import Models
 import ProtomuxRPC
 import RegistryClient
@@ -72,8 +73,19 @@ struct PeerOptions: ParsableArguments {
   ///   not exist yet.
   func remoteNodes(as location: StoreLocation? = nil) throws -> RemoteNodes {
     RemoteNodes(
-      ToolEnvironment(dht) { try? location?.open(isReadOnly: true).keyPair(named: "replicate") },
+      ToolEnvironment(dht) { location.flatMap(Self.keyPair) },
       timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
+  }
+
+  /// The key pair by which peers know a store. Public peers answer without it, so a store that fails is only a warning.
+  private static func keyPair(of location: StoreLocation) -> KeyPair? {
+    do {
+      return try unlessAbsent { try location.open(isReadOnly: true).keyPair(named: "replicate") }
+    } catch {
+      let cause = (error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)"
+      Messages.warning("peers are asked without the key of the store: \(cause)")
+      return nil
+    }
   }
 
   /// Runs `body`, and again without the key of the store if a node hangs up: it keeps one connection with each of its peers, and

@@ -49,14 +49,18 @@ final class RemoteView {
         .usage, "--peer needs the base key", hint: "--base KEY; `registry-admin key base` on a node prints it")
     }
     // Ask the store first: finding the DHT may take a look-up of a name.
-    let stored = peers.isEmpty ? (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing : .nothing
+    let lookUp = Result {
+      try peers.isEmpty ? unlessAbsent { try StoredAs(key, in: location.open(isReadOnly: true)) } : nil
+    }
+    // A store that cannot be read matters only if no node can be asked.
+    let stored = (try? lookUp.get()) ?? .nothing
     var options = try fetching.options(location, isPast: isPast)
     (options.encryptionKey, options.viewName) = (try named.encryption.file?.key(), named.encryption.viewName)
     self.options = options
     if let name = named.registry?.name {
       if stored == .base, try named.registry?.system == nil || dht.nodes().isEmpty { return nil }
       guard try !peers.isEmpty || !dht.nodes().isEmpty else {
-        if stored == .original { return nil }
+        if try lookUp.get() == .original { return nil }
         throw ToolError(
           .usage, "no node of the registry is named, and the store does not hold it",
           hint: "--peer HOST:PORT names one, and --dht NODES finds them; `hc-log replicate --whole-base` makes a copy")
