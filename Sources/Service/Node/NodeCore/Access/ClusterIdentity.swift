@@ -14,6 +14,9 @@ package struct ClusterIdentity: Equatable {
   package var members: [Fixed32] = []
   /// The encoded ``RestoreMark``; empty if the cluster was never restored.
   var restoreMark: [UInt8] = []
+  /// The invitation with which the node has joined, without its secret. It decides where the node listens by default, and
+  /// names a peer and the DHT.
+  var invitation: Invitation?
 
   /// The identity stored with the secrets of a store; nil if it is missing or unreadable.
   static func of(_ store: Corestore) -> ClusterIdentity? {
@@ -26,14 +29,17 @@ extension ClusterIdentity: CompactCodable {
     writer.fixed32(registry)
     writer.array([privacy].compactMap(\.self))
     writer.array(members)
-    if !restoreMark.isEmpty { writer.buffer(restoreMark) }
+    if !restoreMark.isEmpty || invitation != nil { writer.buffer(restoreMark) }
+    if let invitation { writer.value(invitation) }
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
     registry = try reader.fixed32()
     privacy = (try reader.array(minimumSize: 1) as [Privacy]).first
     members = try reader.array(minimumSize: 32)
+    // The note may end before each of these fields.
     restoreMark = (try? reader.buffer()) ?? []
+    invitation = try? reader.value()
   }
 }
 
@@ -72,13 +78,19 @@ extension RegistryNode {
     new.privacy = [new.privacy, privacy].compactMap(\.self).max()
     if let members { new.members = Array(members.prefix(1_024)) }
     if let mark = try restoreMark() { new.restoreMark = mark.encoded() }
+    if var invitation = try joined() {
+      // Without the secret, a repeated `--join` presents the invitation again, and so restores its checkpoint.
+      invitation.secret = []
+      new.invitation = invitation
+    }
     if new != ClusterIdentity.of(store) { try secrets.setNote(new.encoded()) }
   }
 
-  /// Reconciles the stored identity with the database: each gets the restore mark and privacy that it lacks.
+  /// Reconciles the stored identity with the database: each gets the restore mark, invitation and privacy that it lacks.
   func loadIdentity() throws {
     guard !store.isReadOnly else { return }
     if let mark = try? RestoreMark(decoding: identity.restoreMark), try restoreMark() == nil { try adopt(mark) }
+    if let invitation = identity.invitation, try joined() == nil { try keepJoined(invitation) }
     let noted = identity.privacy
     if let noted, try privacy() < noted { try adopt(noted) }
     // A node must start on a full disk, too.

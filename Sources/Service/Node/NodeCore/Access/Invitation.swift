@@ -78,6 +78,8 @@ extension RegistryNode {
   /// The invitation with which the node joined. Its `secret` holds only the hash of the secret.
   package func joined() throws -> Invitation? { try kept(Self.joinedKey) }
 
+  func keepJoined(_ invitation: Invitation) throws { try store.write { try keep(invitation, as: Self.joinedKey) } }
+
   package func hasUsed(_ invitation: Invitation) throws -> Bool {
     try joined()?.secret == Blake2b.hash(invitation.secret).bytes
   }
@@ -97,7 +99,7 @@ extension RegistryNode {
     let kept = Invitation(
       registry: base.key, checkpoint: base.systemKey, server: serverKeyPair?.publicKey ?? Fixed32(), addresses: [],
       dht: dht, privacy: try privacy(), secret: secretHash)
-    try store.write { try keep(kept, as: Self.joinedKey) }
+    try keepJoined(kept)
   }
 
   /// Keeps a restored cluster from looking for the node and the DHT of the invitation in its backup.

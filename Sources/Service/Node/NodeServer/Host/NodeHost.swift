@@ -118,6 +118,13 @@ package final class NodeHost: @unchecked Sendable {
       reporter.notice(
         "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
     }
+    let hasLostDatabase = node.base.isRecovering && node.base.info.members == 0
+    let knowsNoPeer = joined == nil && configuration.peers.isEmpty && configuration.cluster == nil
+    if hasPeers, hasLostDatabase, knowsNoPeer, configuration.addresses == nil {
+      reporter.warning(
+        "the node has lost its database, and listens only on loopback: members on other machines need its --listen, "
+          + "or it needs --peer KEY@ADDRESS", event: "loopback-only")
+    }
   }
 
   /// Whether this process talks to the peers.
