@@ -23,6 +23,9 @@ struct StatusCommand: ParsableCommand {
     name: .customLong("check"), help: "Check the node's health: exit with status 1 if it needs attention, and say why.")
   var isCheck = false
 
+  @Flag(name: .customLong("check-release"), help: "Exit with status 1 unless the node runs the release of these tools.")
+  var checksRelease = false
+
   @Option(
     name: .customLong("timeout"), help: ArgumentHelp("How long to wait at most (default: 60s).", valueName: "time"))
   var timeout: DurationArgument?
@@ -67,6 +70,7 @@ struct StatusCommand: ParsableCommand {
       }
       try output.flush()
       if waitSynced, !report.isSynced { Messages.warning("some known writes are missing: no connected peer has them") }
+      if checksRelease { try ReleaseCheck(report).require() } else { ReleaseCheck(report).warn() }
       return try check(report)
     }
   }

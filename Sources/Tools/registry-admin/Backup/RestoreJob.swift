@@ -127,12 +127,16 @@ extension RestoreCommand {
     case .reader: Messages.hint("this is a new node that can only read; \(options.text(old)) was the old one")
     case .writer:
       if let command = restored.admission { Messages.hint("run this on an indexer: `\(command)`") }
-      guard restored.isAlone else { return }
-      Messages.warning("\(options.text(old)) was the only indexer: if it never runs again, no other node can do that")
-      Messages.hint("if it is lost, restore with --new-cluster instead")
-    case .newCluster: restored.newCluster?.advise(restored.keys, options)
-    case .resurrect: Messages.hint("the old node must never run again, and this backup must not be restored again")
+    case .newCluster:
+      restored.newCluster?.advise(restored.keys, options)
+      return
+    case .resurrect:
+      return Messages.hint("the old node must never run again, and this backup must not be restored again")
     }
+    guard restored.isAlone else { return }
+    Messages.warning(
+      "\(options.text(old)) was the only indexer: if it never runs again, no node can make this one a writer")
+    Messages.hint("if it is lost, restore with --new-cluster instead")
   }
 }
 

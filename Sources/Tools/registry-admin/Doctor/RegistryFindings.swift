@@ -9,7 +9,7 @@ struct RegistryFindings {
   let report: NodeReport
   let options: OutputOptions
 
-  var all: [Finding] { database + waits + members + backups + protections + [verdict] }
+  var all: [Finding] { database + waits + members + backups + protections + release + [verdict] }
 
   private var database: [Finding] {
     guard let definition = report.schema.own else { return [] }
@@ -41,10 +41,11 @@ struct RegistryFindings {
       if ![.silent, .quorum, .stalled].contains(problem.knownReason) {
         return Finding(check: "members", result: .warn, text: report.nodes.beside(problem.text))
       }
+      let moved = NodeWait.newAddressAdvice
       let hint =
         problem.knownReason == .silent
-        ? "start it; if it is permanently lost, `registry-admin rotate \(options.text(problem.keys[0])) NEW`"
-        : "start the missing indexers; if they are permanently lost, `registry-admin recover-quorum --dry-run`"
+        ? "start it; \(moved); if it is permanently lost, `registry-admin rotate \(options.text(problem.keys[0])) NEW`"
+        : "start the missing indexers; \(moved); if they are permanently lost, `registry-admin recover-quorum --dry-run`"
       return Finding.warn("members", report.nodes.beside(problem.text), hint: hint)
     }
     guard problems.isEmpty else { return problems }
@@ -61,6 +62,11 @@ struct RegistryFindings {
     let texts = report.lostProtections.texts
     // One restart brings all protections back, so only the last finding has the hint.
     return texts.map { .warn("options", $0, hint: $0 == texts.last ? report.lostProtections.remedy : nil) }
+  }
+
+  private var release: [Finding] {
+    guard let difference = ReleaseCheck(report).difference else { return [] }
+    return [.warn("release", difference, hint: ReleaseCheck.remedy)]
   }
 
   private var verdict: Finding {

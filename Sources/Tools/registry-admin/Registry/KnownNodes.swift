@@ -43,6 +43,12 @@ struct KnownNodes {
   /// The name of a node; nil when it sent none.
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }
 
+  /// The release in a node's last heartbeat, such as `0.6.0`, or the whole name of another program. Nil without a heartbeat.
+  func release(_ key: Fixed32) -> String? {
+    let prefix = "hypertools "
+    return nodes[key]?.software.map { $0.hasPrefix(prefix) ? String($0.dropFirst(prefix.count)) : $0 }
+  }
+
   func check(at node: RegistryNode) -> MemberCheck {
     var check = MemberCheck(node) { nodes[$0] }
     check.isSilent = { presence($0) == .silent }

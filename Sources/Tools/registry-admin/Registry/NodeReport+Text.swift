@@ -98,13 +98,14 @@ extension NodeReport {
     var writers = Table(
       ("WRITER", .left), ("NAME", .left), ("ROLE", .left), ("LENGTH", .right), ("INDEXED", .right), ("STORED", .right),
       ("SEEN", .left),
-      ("VOTE", .left))
+      ("VOTE", .left), ("RELEASE", .left))
     for (key, member) in members {
       let log = base.writers.first { $0.key == key }
       writers.add(
         options.text(key) + (key == keys.local ? " (local)" : ""), nodes.name(key) ?? "", role(key, member),
         "\(member.length)", "\(log?.indexedLength ?? 0)", "\(log?.length ?? 0)",
-        member.isRemoved && !base.indexers.contains(key) ? "" : seenText(key), voteText(key))
+        member.isRemoved && !base.indexers.contains(key) ? "" : seenText(key), voteText(key),
+        nodes.release(key) ?? "")
     }
     try writers.write(to: output)
     try output.line()

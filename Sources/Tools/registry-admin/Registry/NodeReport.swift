@@ -198,6 +198,7 @@ struct NodeReport {
     object["signedLength"] = log?.signedSystemLength.map { .integer(Int64($0)) } ?? .null
     object["lastSeen"] = activity[key].lastSeen.map { .integer(Int64($0)) } ?? .null
     object["name"] = text(nodes.name, key)
+    object["release"] = text(nodes.release, key)
     switch nodes.presence(key) {
     case .up: object["up"] = true
     case .silent: object["up"] = false

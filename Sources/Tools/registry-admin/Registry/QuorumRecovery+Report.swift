@@ -91,6 +91,7 @@ extension RecoverQuorumCommand {
     table.add("changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get nothing new")
     table.add(
       "first", "make sure that no lost node runs: it would decide separately until it is connected again")
+    table.add("instead", NodeWait.newAddressAdvice)
     try table.write(to: output)
   }
 }

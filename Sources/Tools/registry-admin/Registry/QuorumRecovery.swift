@@ -157,8 +157,11 @@ extension RecoverQuorumCommand {
     let names = silent.sorted(by: <).map { nodes.name($0) ?? options.text($0) }.joined(separator: " ")
     return ToolError(
       .usage, "name all permanently lost indexers",
-      hint: silent.isEmpty
-        ? "all are up; `registry-admin status` shows what the node waits for"
-        : "if these are the lost ones, first run `registry-admin recover-quorum --dry-run \(names)`")
+      hints: silent.isEmpty
+        ? ["all are up; `registry-admin status` shows what the node waits for"]
+        : [
+          NodeWait.newAddressAdvice,
+          "if these are the lost ones, first run `registry-admin recover-quorum --dry-run \(names)`",
+        ])
   }
 }

@@ -1,17 +1,23 @@
 import Autobase
 import RegistryNode
+import StoreToolKit
 import ToolKit
 
 /// Messages about a node that has lost some or all of its log, and waits for its peers to send it back.
 enum Recovery {
   /// Why a node cannot write to its registry.
   static func unwritable(_ node: RegistryNode) -> any Error {
-    guard node.base.isRecovering else { return AutobaseError.notWritable }
+    guard node.base.isRecovering else {
+      var error = AutobaseError.notWritable.toolError
+      if node.base.info.members > 0 { error.hints.append(NodeWait.newClusterAdvice) }
+      return error
+    }
     return ToolError(
       .temporary,
       "the node may have lost the end of its log, and writes nothing until its peers confirm where the log ends",
       hints: [
         "start it and let its peers connect; `registry-admin status` shows what it waits for",
+        NodeWait.newAddressAdvice,
         (try? node.isWriter()) == true
           ? "if they are lost for good, `registry-admin recover-quorum --force` continues without them; a node that returns "
             + "with more of this log then freezes it" : NodeWait.recoveryAdvice,

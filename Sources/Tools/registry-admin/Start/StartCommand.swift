@@ -95,9 +95,14 @@ struct StartCommand: ParsableCommand {
     close(lock)
 
     var hasWaited = false
+    var hasWarned = false
     while node.isReady, !command.founding.cluster.isGiven, NodeRole(in: command.location)?.isJoining == true {
       try node.requireRunning()
       hasWaited = true
+      if !hasWarned, let wait = waits(command.location, directory, onlyForPrograms: true).first {
+        Messages.warning("the node " + wait)
+        hasWarned = true
+      }
       guard patience.wait() else { throw node.timeout("joined within \(time)", waits(command.location, directory)) }
     }
     guard node.isReady || node.clusterWait != nil else { throw node.timeout("begun to serve within \(time)", []) }
@@ -125,13 +130,18 @@ struct StartCommand: ParsableCommand {
     return nil
   }
 
-  private func waits(_ location: StoreLocation, _ directory: String) -> [String] {
+  /// - Parameter onlyForPrograms: whether to name only the programs that this node lacks, which the user must install.
+  private func waits(_ location: StoreLocation, _ directory: String, onlyForPrograms: Bool = false) -> [String] {
     let live = LiveStatus.ask(directory: directory)
+    // A failure of the store is in the node's log.
     let report = try? NodeReport(
       RegistryNode(location.open(isReadOnly: true)), directory: directory, live: live, options)
     guard let report else { return [] }
+    let programWaits = report.status.waits.filter { wait in
+      wait.knownReason == .program || wait.knownReason == .missingProgram && wait.keys.first == report.keys.local
+    }
     // The usual advice, add-writer, is not for an invited node.
-    return report.status.waits.map { wait in
+    return (onlyForPrograms ? programWaits : report.status.waits).map { wait in
       "waits for "
         + (wait.knownReason == .membership ? "a majority of the indexers to add it" : report.nodes.beside(wait.text))
     }

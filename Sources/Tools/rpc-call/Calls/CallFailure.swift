@@ -77,6 +77,13 @@ extension CallFailure {
       hints = ["JavaScript nodes, earlier releases and commands know neither --consistency nor --once"]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }
+    // A node that is not a member gives no reason. All other refusals with this code name theirs.
+    if FailureCode(code) == .notWritable, message == "Not writable" {
+      hints = [
+        settings.statusHint("how the node becomes a writer"),
+        "if no member is left, `registry-admin restore --store NEW --new-cluster BACKUP` makes a node that can write",
+      ]
+    }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [

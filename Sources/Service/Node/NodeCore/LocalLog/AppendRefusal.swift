@@ -19,7 +19,8 @@ package struct AppendRefusal: Error, CustomStringConvertible {
     switch state {
     case .active, .joining: "`registry-admin status` shows what it waits for"
     case .unconfirmed, .recovering:
-      "let its peers connect; if all are lost for good, run `registry-admin recover-quorum --force` with their names"
+      "let its peers connect, with --peer if they have new addresses; "
+        + "if all are lost for good, run `registry-admin recover-quorum --force` with their names"
     case .frozen: "give this machine an empty store, and run `registry-admin rotate` with its old key at another member"
     case .refused: "give this machine an empty store, or run `registry-admin adopt --force` if the other one is gone"
     }

@@ -54,6 +54,15 @@ extension DatabaseView {
   }
 }
 
+extension RegistryNode {
+  /// Which programs of the schema this node's store lacks, and how to get them; nil if it has all.
+  package var missingProgramsText: String? {
+    let names = records.programs(missingIn: application.programs?.list)
+    guard !names.isEmpty else { return nil }
+    return "this store lacks \(names.joined(separator: ", ")): \(records.advice(forMissing: names))"
+  }
+}
+
 /// Programs that are files, and so can be sent to other nodes.
 package protocol ProgramSource {
   func read(_ request: ProgramRequest) -> (answer: ProgramRequest.Answer, part: [UInt8])

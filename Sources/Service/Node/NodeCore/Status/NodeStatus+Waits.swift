@@ -29,7 +29,11 @@ extension NodeStatus {
       return [NodeWait(.firstNode, "the first entry of its own log, which makes it an indexer", from: [local])]
     }
     let command = "run `\(admission ?? "registry-admin add-writer \(name(local))")` on an indexer"
-    guard let member = own?.member else { return [NodeWait(.membership, "to be added as a writer: \(command)")] }
+    guard let member = own?.member else {
+      let isCutOff = base.info.members > 0 && (live?.replicatingCount ?? 0) == 0
+      let lastResort = isCutOff ? "; " + NodeWait.newClusterAdvice : ""
+      return [NodeWait(.membership, "to be added as a writer: \(command)\(lastResort)")]
+    }
     return member.isRemoved
       ? [NodeWait(.membership, "to be added again after it was removed as a writer: \(command)")] : []
   }
@@ -162,7 +166,7 @@ extension LiveStatus {
     let down = peers.filter { !$0.isConnected }.map { "\($0.name) (\($0.state))" }
     let strange = peers.filter(\.isConnected).map(\.name)
     guard !strange.isEmpty else {
-      guard down.isEmpty else { return ": " + down.joined(separator: ", ") }
+      guard down.isEmpty else { return ": " + down.joined(separator: ", ") + "; " + NodeWait.newAddressAdvice }
       return ": none is connected" + (search == nil ? ", and the node was started without --peer" : "")
     }
     let others = down.isEmpty ? "" : "; not connected: " + down.joined(separator: ", ")

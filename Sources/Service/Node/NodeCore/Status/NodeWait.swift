@@ -65,6 +65,14 @@ extension NodeWait {
   public static let recoveryAdvice =
     "if no peer has any of it, restore a backup, or create a new registry in a new folder"
 
+  /// For a node that is not a member, and reaches no member that could add it.
+  package static let newClusterAdvice =
+    "if all members are lost for good, restore a backup with --new-cluster: only that gives a node that can write"
+
+  /// The harmless remedy for members that run, but no longer find each other. It comes before any advice on lost members.
+  package static let newAddressAdvice =
+    "if members have new addresses, start this node with --peer KEY@ADDRESS for each of them"
+
   static func ownKey(_ reason: String) -> String {
     "this node has taken its own key for the registry's\(reason) stop it, delete store.db, and run "
       + "`registry-admin init --base KEY` with the key that other members show"

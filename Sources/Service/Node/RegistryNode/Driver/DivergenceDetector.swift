@@ -146,13 +146,19 @@ final class DivergenceDetector {
     guard base.withholdsFirstNode, base.isWritable else { return voteWait = nil }
     let since = voteWait?.since ?? now
     voteWait = voteWait ?? (now, [])
-    guard now >= since + 2 * Self.pollMilliseconds else { return }
-    let cause =
-      awaitsViews
-      ? "I have fetched the whole view"
-      : base.canApplyAll()
-        ? "I have checked that I compute the same view as the others"
-        : "I have the programs of the schema; `registry-admin status` names them"
+    let cause: String
+    if let missing = node.missingProgramsText {
+      // Only the operator can end this wait.
+      cause = "I have the programs of the schema; \(missing)"
+    } else if now < since + 2 * Self.pollMilliseconds {
+      return
+    } else if awaitsViews {
+      cause = "I have fetched the whole view"
+    } else if base.canApplyAll() {
+      cause = "I have checked that I compute the same view as the others"
+    } else {
+      cause = "I have the programs of the schema; `registry-admin status` names them"
+    }
     if voteWait?.causes.insert(cause).inserted == true { onNotice("I get my vote when \(cause)", "no-vote") }
   }
 
