@@ -39,6 +39,7 @@ package struct NewCluster {
         let old = try RegistryNode(reader)
         let count = try VersionTable(old.records.bee).trash().count
         let node = try Refounding.copy(old, into: store, programs: plan.programs(of: store))
+        try LastBackup.noteRestore(of: node.base.key, in: path)
         return try describe(node, NewCluster(node, keepsKey: false, found, lostTrashCount: count))
       }
       _ = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
@@ -46,6 +47,7 @@ package struct NewCluster {
       try Refounding.takeOver(node)
       try Refounding.suspend(node.settings(), at: node)
       try node.markAsRestored(from: member)
+      try LastBackup.noteRestore(of: node.base.key, in: path)
       return try describe(node, NewCluster(node, keepsKey: true, found, lostTrashCount: 0))
     }
   }

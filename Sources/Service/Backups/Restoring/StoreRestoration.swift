@@ -91,7 +91,11 @@ package struct StoreRestoration {
         // Even with --force: if there are other writers, ask them before the node writes.
         if try node.hasOtherWriters() {
           try node.base.beginRecovery()
-        } else if (try? node.settings().stamp()) != nil {
+          return try describe(Outcome(node: node))
+        }
+        // No other member remembers that the database has had backups.
+        if let directory = node.directory { try LastBackup.noteRestore(of: node.base.key, in: directory) }
+        if (try? node.settings().stamp()) != nil {
           // No other member can send later removals.
           reporter.warning("grants and retention rules that were removed after the backup are in force again")
           reporter.hint("check `registry-admin grants` and `registry-admin retention` before you start the node")

@@ -54,8 +54,8 @@ struct RegistryFindings {
   }
 
   private var backups: [Finding] {
-    guard report.status.clusterBackup?.isAbandoned == true else { return [] }
-    return [.warn("backup", "no member has --backup any more", hint: ClusterBackupStatus.remedy)]
+    guard let neglect = report.status.clusterBackup?.neglect else { return [] }
+    return [.warn("backup", neglect, hint: ClusterBackupStatus.remedy)]
   }
 
   private var protections: [Finding] {

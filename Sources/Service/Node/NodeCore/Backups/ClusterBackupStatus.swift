@@ -15,9 +15,9 @@ package struct ClusterBackupStatus: Sendable {
     "start a member with --backup DIR, run `registry-admin backup --repository DIR` daily, or end the backups with "
     + "`registry-admin backup --discontinue`"
 
-  /// Nil while there has been no snapshot, and none is expected.
+  /// Nil while there has been no snapshot and none is expected, unless the cluster was restored.
   init?(_ last: LastBackup, at now: UInt64, isScheduled: Bool?) {
-    guard last.time != nil || last.isExpected else { return nil }
+    guard last.time != nil || last.isExpected || last.isRestored else { return nil }
     (self.last, self.now, self.isScheduled) = (last, now, isScheduled)
   }
 
@@ -28,8 +28,16 @@ package struct ClusterBackupStatus: Sendable {
 
   package var age: UInt64? { last.time.map { now - min(now, $0) } }
 
-  /// Whether snapshots are expected, but no member makes them by itself.
-  package var isAbandoned: Bool { last.isExpected && isScheduled == false }
+  /// Says that nobody backs up a cluster that has had backups; nil if somebody does, or if nobody is meant to.
+  package var neglect: String? {
+    if last.isExpected, isScheduled == false { return "no member has --backup any more" }
+    return isRestoredWithoutBackups ? "nobody backs up this restored cluster" : nil
+  }
+
+  /// This is no problem for the node's health, since a drill needs no backups.
+  private var isRestoredWithoutBackups: Bool {
+    last.isRestored && isScheduled != true && !last.hasFreshSnapshot(at: now)
+  }
 
   private var ageText: String {
     guard let time = last.time, let age else { return "none is known" }
@@ -38,7 +46,7 @@ package struct ClusterBackupStatus: Sendable {
 
   /// One line for people.
   package var text: String {
-    if isAbandoned { return "\(ageText); no member has --backup any more: \(Self.remedy)" }
+    if let neglect { return "\(ageText); \(neglect): \(Self.remedy)" }
     return ageText + (last.isDecided && !last.isExpected ? "; backups are discontinued" : "")
   }
 
@@ -54,6 +62,7 @@ package struct ClusterBackupStatus: Sendable {
     return [
       "time": number(last.time), "age": number(age), "expected": .bool(last.isExpected),
       "scheduled": isScheduled.map { .bool($0) } ?? .null, "overdue": .bool(last.isOverdue(at: now)),
+      "restoredWithoutBackups": .bool(isRestoredWithoutBackups),
     ]
   }
 }

@@ -13,6 +13,11 @@ extension LastBackup {
     try? update(of: base, in: directory) { $0.noteSnapshot(begunAt: time) }
   }
 
+  /// Records that the store in `directory` is a restored cluster, whose backups have ended with its old nodes.
+  package static func noteRestore(of base: Fixed32, in directory: String) throws {
+    try update(of: base, in: directory) { $0.noteRestore() }
+  }
+
   /// Records that the cluster expects no more backups, and removes the ``BackupNotice``.
   package static func discontinue(of base: Fixed32, in directory: String) throws {
     try update(of: base, in: directory) { $0.discontinue(at: SystemClock.milliseconds()) }

@@ -21,6 +21,10 @@ package struct LastBackup: Hashable, Sendable {
   /// How long daily backups may go without a good snapshot.
   package static let overdueMilliseconds: UInt64 = 36 * 3_600_000
 
+  /// Stands in the place of the decision after a restore. Every real decision ranks above it, and releases that do not
+  /// know it pass it on.
+  private static let restore = Event(rank: 1, time: 0)
+
   private var snapshot = Event()
   /// The last change of ``isExpected``. It is merged apart from the snapshot, so that one by hand cannot undo it.
   private var decision = Event()
@@ -33,7 +37,15 @@ package struct LastBackup: Hashable, Sendable {
   package var time: UInt64? { snapshot.time > 0 ? snapshot.time : nil }
 
   /// Whether backups were ever scheduled or discontinued.
-  package var isDecided: Bool { decision != Event() }
+  package var isDecided: Bool { decision > Self.restore }
+
+  /// Whether the cluster comes from a backup, and backups were neither scheduled nor discontinued since.
+  package var isRestored: Bool { decision == Self.restore && !isExpected }
+
+  /// Whether a snapshot was made within the time that daily backups may take.
+  package func hasFreshSnapshot(at now: UInt64) -> Bool { Self.isFresh(snapshot.time, at: now) }
+
+  package mutating func noteRestore() { decision = max(decision, Self.restore) }
 
   package mutating func noteSnapshot(begunAt time: UInt64) { snapshot = snapshot.next(at: time) }
 
@@ -51,10 +63,14 @@ package struct LastBackup: Hashable, Sendable {
     }
   }
 
-  /// Whether a snapshot is expected and late. A time far in the future counts like one far in the past: otherwise a
-  /// wrong clock would silence the alarm until then.
+  /// Whether a snapshot is expected and late.
   package func isOverdue(at now: UInt64) -> Bool {
-    isExpected && [snapshot.time, decision.time].allSatisfy { max($0, now) - min($0, now) > Self.overdueMilliseconds }
+    isExpected && !hasFreshSnapshot(at: now) && !Self.isFresh(decision.time, at: now)
+  }
+
+  /// A time far in the future counts like one far in the past: otherwise a wrong clock would silence the alarm until then.
+  private static func isFresh(_ time: UInt64, at now: UInt64) -> Bool {
+    max(time, now) - min(time, now) <= overdueMilliseconds
   }
 }
 
