@@ -34,6 +34,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   private(set) var session: (any ConnectionSession)?
 
   private(set) var hasReceivedMessage = false
+  private var hasWritten = false
   private var isReading = false
   private var flushIsScheduled = false
   private var takenIsScheduled = false
@@ -180,6 +181,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
         ByteBuffer(bytes: bytes)
       }
       lastWrite = milliseconds()
+      hasWritten = true
       outputByteCount += buffer.readableBytes
       budget.outputByteCount += buffer.readableBytes
       guard outputByteCount <= settings.maximumOutputByteCount else {
@@ -238,6 +240,9 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
 
   /// How much has arrived of a message that is not complete yet.
   package var arrivingByteCount: Int { countedInput }
+
+  /// Whether the peer has hung up on this side's key, which a responder shows in the first message that it writes.
+  var wasKeyRejected: Bool { role == .responder && hasWritten && stream.outcome == nil && closeReason == .closedByPeer }
 
   var silenceMilliseconds: UInt64 { milliseconds() - lastRead }
 

@@ -164,6 +164,7 @@ extension Listener {
       connections[ObjectIdentifier(connection)] = nil
       logger.debug(
         "connection ended", metadata: ["remote": "\(connection.address)", "reason": "\(reason)"])
+      if connection.wasKeyRejected { settings.onKeyRejected?() }
       if connections.isEmpty { finishDrain() }
     }
 

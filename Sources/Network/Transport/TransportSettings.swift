@@ -29,6 +29,9 @@ public struct TransportSettings: Sendable {
   package var punchMilliseconds: UInt64 = 0
   /// Whether a server at a socket may prove another key than the one that was asked for.
   package var acceptsAnyKey = false
+  /// Called on the event loop of a listener when a caller has hung up after it was shown this side's key, and before it
+  /// has shown its own. A caller does so if it expects another key.
+  package var onKeyRejected: (@Sendable () -> Void)?
 
   /// The default settings.
   public init() {}

@@ -195,9 +195,10 @@ struct RPCServe: ToolCommand {
       return try NodeHost(store, directory: path, configuration, reporter)
     }
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
-    let book = CallRecorder(host, try writeLog.map { try WriteLog($0, rights, reporter) }, counts: web != nil)
-    if let path { try book.log?.collect(from: path) ?? AuditLine.decline(in: path) }
-    defer { if let path, let writeLog { WriteLog.collect(from: path, to: writeLog) } }
+    let book = CallRecorder(
+      host, try writeLog.map { try WriteLog($0, store: path, rights, reporter) }, counts: web != nil)
+    if let path, writeLog == nil { WriteLog.decline(in: path) }
+    defer { book.log?.tend() }
     let service = CommandService(
       try handlers(reporter), rights: rights, book: book, timeout: .milliseconds(timeout.milliseconds))
     defer { service.stop() }

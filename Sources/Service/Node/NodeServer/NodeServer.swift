@@ -136,6 +136,9 @@ package final class NodeServer: @unchecked Sendable {
     var settings = RPCServerSettings(publicKey: keyPair.publicKey)
     settings.relayKey = relayAddress == nil ? nil : host?.relay?.keyPair.publicKey
     settings.transport.maximumConnectionCount = configuration.maximumConnectionCount
+    if !isOfStore, let host, host.hasPeers {
+      settings.transport.onKeyRejected = { [weak host] in host?.noteMisdirectedCall() }
+    }
     // The hub keeps connections to its own node open, which say nothing about callers and peers.
     settings.onOpen = { [weak self, reporter] peer in
       if !isOfStore { self?.connectionCount += 1 }

@@ -18,6 +18,8 @@ struct RightsFile: RightsSource {
   private var stamp: [Int]?
   private var hangUpCount = Signals.hangUpCount
   private(set) var lines: [RightsLine] = []
+  /// What was wrong with the file at the last look.
+  private var problem: String?
 
   init(_ path: String, hasKeys: Bool) throws(ToolError) {
     (self.path, self.hasKeys, stamp) = (path, hasKeys, Self.stamp(path))
@@ -26,25 +28,44 @@ struct RightsFile: RightsSource {
     lines = reading.lines
   }
 
-  /// Follows the file. One that has gone changes nothing. One with a mistake gives no new right, but still takes some away.
+  /// Any caller can read the node's status, so the path and the flaw are only in the node's messages.
+  var wait: NodeWait? {
+    guard problem != nil else { return nil }
+    let option = hasKeys ? "--rights" : "--http-tokens"
+    return NodeWait(
+      .permissionsFile, "a valid file of \(option), without which it could not start again; its log names the flaw")
+  }
+
+  /// Follows the file. One that is gone or unreadable changes nothing. One with a mistake gives no new right, but still
+  /// takes some away.
   mutating func follow() -> Bool {
     let isForced = exchange(&hangUpCount, with: Signals.hangUpCount) != hangUpCount
-    guard let new = Self.stamp(path), exchange(&stamp, with: new) != new || isForced else { return false }
-    let problem: ToolError
-    do {
-      let reading = try read()
-      guard let fault = reading.problem else {
-        lines = reading.lines
-        return true
-      }
-      lines.removeAll { line in
-        !reading.lines.contains { $0.holder == line.holder && $0.grant.gives(line.grant) }
-          && !reading.doubtful.contains(where: line.holder.isNamed)
-      }
-      problem = fault
-    } catch { problem = error }
-    Messages.warning("\(problem.message); of the earlier \(hasKeys ? "rights" : "tokens"), \(lines.count) stay valid")
+    let newStamp = Self.stamp(path)
+    guard newStamp == nil || newStamp != stamp || isForced else { return false }
+    let reading: Reading
+    do { reading = try read() } catch {
+      // The cause may end without a change of the file, so each call tries again.
+      stamp = nil
+      if isForced || error.message != problem { report(error) }
+      return false
+    }
+    stamp = newStamp
+    guard let fault = reading.problem else {
+      lines = reading.lines
+      problem = nil
+      return true
+    }
+    lines.removeAll { line in
+      !reading.lines.contains { $0.holder == line.holder && $0.grant.gives(line.grant) }
+        && !reading.doubtful.contains(where: line.holder.isNamed)
+    }
+    report(fault)
     return true
+  }
+
+  private mutating func report(_ fault: ToolError) {
+    problem = fault.message
+    Messages.warning("\(fault.message); of the earlier \(hasKeys ? "rights" : "tokens"), \(lines.count) stay valid")
   }
 
   private static func stamp(_ path: String) -> [Int]? {

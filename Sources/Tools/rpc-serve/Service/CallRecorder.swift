@@ -13,6 +13,7 @@ final class CallRecorder {
     host.service.notesNames = log != nil
     host.calls.onAnswer = note
     host.calls.afterBatch = log?.flush
+    host.auditWait = { [log] in log?.wait }
   }
 
   private func note(_ call: RegistryService.Call, _ result: RequestScheduler.Answer) {

@@ -1,28 +1,69 @@
 import ByteCoding
+import Corestore
 import Glibc
 import JSON
 import Pipelines
 import RegistryCalls
 import RegistryNode
+import Synchronization
 import SystemPackage
 import ToolKit
 
 /// The audit log of `--write-log`: a line of JSON for each call that writes, or would have.
 ///
-/// It needs no lock: lines come only through `RequestScheduler`, `CallRouter` and `HTTPHandler`, which check the
-/// thread.
-final class WriteLog {
-  private let path: String
+/// A log that cannot be written does not stop the node. The log then reports a ``wait``, counts the lost lines in an
+/// ``AuditGap``, and marks the gap as soon as the file takes a line again.
+final class WriteLog: @unchecked Sendable {
+  private struct State {
+    var gap: AuditGap?
+    /// Why the last attempt failed; nil if it succeeded.
+    var failure: Errno?
+  }
+
+  private let file: AuditFile
+  /// The folder of the store; nil for a server without one.
+  private let directory: String?
   private let reporter: Reporter
   private let rights: Rights
+  /// These need no lock: they come only through `RequestScheduler`, `CallRouter` and `HTTPHandler`, which check the
+  /// thread.
   private var lines: [UInt8] = []
-  private var lostCount = 0
+  /// Locked while the file is written.
+  private let state: Mutex<State>
+  /// Apart from `state`, so that a request for the status never waits for the disk.
+  private let currentWait = Mutex<NodeWait?>(nil)
 
-  init(_ path: String, _ rights: Rights, _ reporter: Reporter) throws(ToolError) {
-    (self.path, self.rights, self.reporter) = (path, rights, reporter)
+  /// Opens the log, and starts the thread that calls ``tend()``.
+  init(_ path: String, store directory: String?, _ rights: Rights, _ reporter: Reporter) throws {
+    file = AuditFile(path: path)
+    self.directory = directory
+    self.rights = rights
+    self.reporter = reporter
+    let gap = directory.flatMap { AuditGap(in: $0) }
+    state = Mutex(State(gap: gap))
     try OutputGuard.check(path)
-    do { try Self.append([], to: path) } catch { throw .system("cannot write \(path)", error.rawValue) }
+    do throws(Errno) { try file.append([]) } catch { throw ToolError.system("cannot write \(path)", error.rawValue) }
+    if let directory {
+      AuditLine.invite(in: directory)
+      AuditGap.save(gap, in: directory)
+    }
+    tend()
+    try WorkerThread.detach { [self] in
+      while true {
+        usleep(500_000)
+        tend()
+      }
+    }
   }
+
+  /// Tells a store that its node runs without an audit log.
+  static func decline(in directory: String) {
+    AuditLine.decline(in: directory)
+    AuditGap.beginUnloggedRun(in: directory)
+  }
+
+  /// The problem for the node's health; nil while the log works. Can be read from any thread.
+  var wait: NodeWait? { currentWait.withLock { $0 } }
 
   /// - Parameter result: `OK`, or the code of the failure.
   func add(_ caller: Fixed32, _ method: String, names: [JSON] = [], request: JSON? = nil, result: String) {
@@ -31,42 +72,56 @@ final class WriteLog {
     lines += line.bytes
   }
 
-  /// Takes the lines that other doors leave in a store, from now on and on a thread of its own.
-  func collect(from directory: String) throws {
-    AuditLine.invite(in: directory)
-    try WorkerThread.detach { [path] in
-      while true {
-        Self.collect(from: directory, to: path)
-        usleep(500_000)
+  /// Writes the lines that were added. If that fails, they are lost.
+  func flush() {
+    guard case let bytes = exchange(&lines, with: []), !bytes.isEmpty else { return }
+    state.withLock { state in
+      do throws(Errno) {
+        try append(bytes, &state)
+        note(nil, &state)
+      } catch {
+        state.gap = AuditGap(losing: bytes.count { $0 == 10 }, at: SystemClock.milliseconds(), after: state.gap)
+        if let directory { AuditGap.save(state.gap, in: directory) }
+        note(error, &state)
       }
     }
   }
 
-  /// What cannot be written stays in the store.
-  static func collect(from directory: String, to path: String) {
-    try? AuditLine.collect(in: directory) { try append($0, to: path) }
-  }
-
-  /// A full disk here does not stop the registry.
-  func flush() {
-    guard case let bytes = exchange(&lines, with: []), !bytes.isEmpty else { return }
-    do {
-      // The last attempt may have left a part of a line.
-      try Self.append((lostCount > 0 ? [10] : []) + bytes, to: path)
-      if lostCount > 0 { reporter.problem("\(path) lacks up to \(counted(lostCount, "write"))") }
-      lostCount = 0
-    } catch {
-      if lostCount == 0 { reporter.problem(ToolError.system("cannot write \(path)", error.rawValue).message) }
-      lostCount += bytes.count { $0 == 10 }
+  /// Marks a gap, takes the lines that other processes have left in the store, and checks that the file can be written.
+  /// Lines in the store stay there until they are written.
+  func tend() {
+    state.withLock { state in
+      do {
+        if state.gap != nil { try append([], &state) }
+        if let directory { try AuditLine.collect(in: directory) { try append($0, &state) } }
+        try file.checkAccess()
+        note(nil, &state)
+      } catch {
+        note(error as? Errno ?? .ioError, &state)
+      }
     }
   }
 
-  /// The file is opened each time, so that it can be rotated without a signal.
-  private static func append(_ bytes: [UInt8], to path: String) throws(Errno) {
-    do {
-      let file = try FileDescriptor.open(
-        path, .writeOnly, options: [.create, .append, .closeOnExec, .nonBlocking], permissions: .ownerReadWrite)
-      _ = try file.closeAfter { try file.writeAll(bytes) }
-    } catch { throw error as? Errno ?? .ioError }
+  /// Appends lines, after the mark of the gap if there is one.
+  private func append(_ bytes: [UInt8], _ state: inout State) throws(Errno) {
+    let mark = state.gap?.mark(at: SystemClock.milliseconds()) ?? []
+    try file.append(mark + bytes, mayBeTorn: state.gap != nil || state.failure != nil)
+    guard let gap = state.gap.take() else { return }
+    if let directory { AuditGap.save(nil, in: directory) }
+    if let loss = gap.loss { reporter.problem("\(file.path) lacks up to \(counted(loss.count, "write"))") }
+  }
+
+  /// Reports the result of an attempt.
+  private func note(_ failure: Errno?, _ state: inout State) {
+    let wasFailing = exchange(&state.failure, with: failure) != nil
+    guard let failure else {
+      guard wasFailing else { return }
+      currentWait.withLock { $0 = nil }
+      return reporter.notice("the audit log works again", event: "recovered")
+    }
+    let cause = ToolError.system("cannot write \(file.path)", failure.rawValue).message
+    let losses = state.gap?.loss.map { "; \(counted($0.count, "line is", "lines are")) lost so far" } ?? ""
+    currentWait.withLock { $0 = NodeWait(.auditLog, "its audit log: \(SafeText.line(cause))\(losses)") }
+    if !wasFailing { reporter.problem(cause) }
   }
 }

@@ -5,6 +5,8 @@ import Synchronization
 /// A source of permissions that can change while a node runs, such as a file.
 package protocol RightsSource: Sendable {
   var lines: [RightsLine] { get }
+  /// The problem for the node's health while the source cannot be used as it is; otherwise nil.
+  var wait: NodeWait? { get }
   /// Reloads ``lines`` if the source has changed.
   ///
   /// - Returns: whether the lines were read again.
@@ -66,6 +68,9 @@ package final class Rights: Sendable {
 
   /// The permissions as last loaded, without checking the sources.
   package var last: PermissionTable { state.withLock(\.table) }
+
+  /// The problems of the sources, as last loaded.
+  package var waits: [NodeWait] { state.withLock { $0.sources.compactMap(\.wait) } }
 
   /// Whether the server's own options or files give a key a permission, whatever the grants say.
   package func hasOwnPermission(_ key: Fixed32) -> Bool {

@@ -138,6 +138,8 @@ public struct LiveStatus: Sendable {
   /// The file of `--cluster-secret`, and what is wrong with it or with those of the other members.
   package var secretFile: String?
   package var secretWaits: [NodeWait] = []
+  /// The problems that the node's process has outside its store, as with its audit log or its permissions files.
+  package var processWaits: [NodeWait] = []
   /// The writers to whose nodes this node's own options or files give a permission.
   package var permittedWriters: [Fixed32] = []
   /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.

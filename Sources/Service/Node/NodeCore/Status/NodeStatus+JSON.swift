@@ -100,6 +100,7 @@ extension LiveStatus {
     func wait(_ json: JSON) -> NodeWait? { json["reason"]?.string.map { NodeWait($0, json["text"]?.string ?? "") } }
     (search, isolations) = (json["search"].flatMap(wait), list("isolated", wait) ?? [])
     (secretFile, secretWaits) = (json["secretFile"]?.string, list("secretWaits", wait) ?? [])
+    processWaits = list("processWaits", wait) ?? []
     permittedWriters = list("permittedWriters") { Fixed32($0) } ?? []
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
@@ -122,6 +123,7 @@ extension LiveStatus {
     object["awaitsReplicas"] = .bool(awaitsReplicas)
     object["secretFile"] = secretFile.map { .string($0) }
     object["secretWaits"] = .array(secretWaits.map { $0.json { KeyIdentifier.encode($0) } })
+    object["processWaits"] = .array(processWaits.map { $0.json { KeyIdentifier.encode($0) } })
     object["permittedWriters"] = .array(permittedWriters.map { .string(KeyIdentifier.encode($0)) })
   }
 }

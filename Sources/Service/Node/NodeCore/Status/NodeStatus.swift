@@ -50,6 +50,8 @@ public struct NodeStatus: Sendable {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
     waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
+    // Two stages read the permissions file, and `others` has the problems of the second.
+    waits += (live?.processWaits ?? []).filter { !others.contains($0) }
     for index in waits.indices where [.diskLow, .diskFull].contains(waits[index].knownReason) {
       waits[index].text += StoreSpace.ending(trash: live?.copies?.trashByteCount)
       if let history = node.historySize(), history.isNotable { waits[index].text += "; " + history.advice() }

@@ -27,6 +27,9 @@ extension NodeStatus {
     case missingProgram = "missing-program"
     case absentMember = "absent-member"
     case memberInDoubt = "member-in-doubt"
+    case auditLog = "audit-log"
+    case permissionsFile = "permissions-file"
+    case wrongDatabase = "wrong-database"
 
     /// What a reason means for the operator and for callers.
     package enum Severity: Comparable, Sendable {
@@ -47,8 +50,7 @@ extension NodeStatus {
         .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
         .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
-        .otherCluster, .clone,
-        .backup, .compaction, .clock, .cannotVote:
+        .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed, .clusterSecret:

@@ -31,6 +31,8 @@ package final class NodeHost: @unchecked Sendable {
   package let joined: Invitation?
   /// Called in each tick, when the state of the node may have changed.
   package var onTick: (() -> Void)?
+  /// Tells why the audit log cannot be written; nil while it can.
+  package var auditWait: () -> NodeWait? = { nil }
   /// How many callers and peers are connected to this process.
   package internal(set) var connectionCount = 0 {
     didSet { service.peerCount = UInt64(max(connectionCount, driver.otherConnectionCount)) }
@@ -65,6 +67,7 @@ package final class NodeHost: @unchecked Sendable {
   private var nextBatch: [RequestScheduler.Request] = []
   /// Submits again the calls whose writes have just been signed.
   private var wokenWrites: [() -> Void] = []
+  private var misdirectedCalls = MisdirectedCalls()
   private var isTickScheduled = false
   private let isFollowScheduled = Atomic(false)
   private let wasLastCommitOwn = Atomic(false)
@@ -169,6 +172,9 @@ package final class NodeHost: @unchecked Sendable {
       onTick?()
       index.follow()
     }
+    driver.processWaits = { [unowned self] in
+      [auditWait(), wrongDatabaseWait].compactMap(\.self) + rights.waits
+    }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTick() }
     assembly.start { [unowned self] in
@@ -220,6 +226,22 @@ package final class NodeHost: @unchecked Sendable {
       guard driver.isForeign(server) else { return }
       reporter.notice("peer \(KeyIdentifier.encode(server)): \(NodeWait.foreignAdvice)", event: "foreign-peer")
     }
+  }
+
+  /// Notes that a caller has hung up when it saw this node's server key.
+  func noteMisdirectedCall() {
+    assertOnThread()
+    let wasKnown = misdirectedCalls.persist(at: TransportLoop.now)
+    misdirectedCalls.note(at: TransportLoop.now)
+    if !wasKnown, let wait = wrongDatabaseWait { reporter.notice(wait.sentence, event: wait.reason) }
+  }
+
+  /// Anybody can make such calls, so they count only against a database that nobody uses.
+  private var wrongDatabaseWait: NodeWait? {
+    guard misdirectedCalls.persist(at: TransportLoop.now) else { return nil }
+    // A store that cannot be read is reported as a problem of its own.
+    let isUnused = try? node.base.reading { try node.isUnused() }
+    return isUnused == true ? MisdirectedCalls.wait : nil
   }
 
   private static let lockTimeoutMilliseconds = 50

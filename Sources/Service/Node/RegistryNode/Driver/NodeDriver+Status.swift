@@ -24,6 +24,7 @@ extension NodeDriver {
     live.joining = clusterWaits.joining
     live.isolations += clusterWaits.foreign
     (live.secretFile, live.secretWaits) = clusterSecret
+    live.processWaits = processWaits()
     live.permittedWriters = (live.nodes ?? []).map(\.key).filter {
       $0 != node.localKey && card(of: $0).map(hasOwnPermission) == true
     }
@@ -59,11 +60,11 @@ extension NodeDriver {
   /// Nil in a stage that does not talk to the peers.
   package func clocks(at now: UInt64) -> MemberClocks? { peers?.cards.clocks(at: now) }
 
-  /// The problems that stop this stage, for its ``StageNote``.
+  /// The problems of this stage, for its ``StageNote``.
   func stageWaits(at now: UInt64) -> [NodeWait] {
     var live = LiveStatus()
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
-    return live.obstacles
+    return live.obstacles + processWaits()
   }
 
   /// Why the node cannot vote, for its heartbeats; nil if it can.

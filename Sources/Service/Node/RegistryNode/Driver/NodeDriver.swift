@@ -65,6 +65,8 @@ public final class NodeDriver {
   package var clusterWaits: (joining: String?, foreign: [NodeWait]) = (nil, [])
   /// The file of `--cluster-secret`, and what is wrong with it or with those of the other members.
   package var clusterSecret: (file: String?, waits: [NodeWait]) = (nil, [])
+  /// Gives ``LiveStatus/processWaits``, which only the owner of the files and sockets knows.
+  package var processWaits: () -> [NodeWait] = { [] }
   /// Whether this node's own options or files give another node a permission.
   package var hasOwnPermission: (NodeCard) -> Bool = { _ in false }
   /// The value for ``LiveStatus/reach``, which the owner of the sockets sets.

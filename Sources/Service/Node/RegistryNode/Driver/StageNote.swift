@@ -8,7 +8,7 @@ struct StageNote: Equatable {
   /// The state of replication, from the `peers` stage.
   var peerState = ReplicationState()
   var connectionCount = 0
-  /// What keeps the stage from its work.
+  /// What keeps the stage from its work, or from a part of it.
   var waits: [NodeWait] = []
   var survey = StageNotes.Survey(time: 0, answer: [])
   /// From the `calls` stage: whether writes wait for the node's turn, which a vote should then not use up.
