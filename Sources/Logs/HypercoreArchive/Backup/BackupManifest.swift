@@ -58,6 +58,8 @@ public struct BackupManifest: Sendable, Equatable {
   public var logs: [Log]
   /// The files after the manifest, in their order.
   public var files: [File]
+  /// The options with which the node ran, as words of a command line; nil if they are not known.
+  package var options: [String]?
   /// Nil unless the archive is a snapshot of a ``Repository``.
   package var snapshot: SnapshotFacts?
 
@@ -97,6 +99,7 @@ extension BackupManifest {
     object["baseKey"] = base.map { .string($0.description) } ?? .null
     object["localKey"] = local.map { .string($0.description) } ?? .null
     object["serverKey"] = server.map { .string($0.description) }
+    object["options"] = options.map { .array($0.map { .string($0) }) }
     object["logs"] = .array(
       logs.map {
         [
@@ -131,6 +134,10 @@ extension BackupManifest {
     base = key(json["baseKey"])
     local = key(json["localKey"])
     server = key(json["serverKey"])
+    // A restore does not need the options, so options in another form do not prevent it.
+    if let words = json["options"]?.array, words.allSatisfy({ $0.string != nil }) {
+      options = words.compactMap(\.string)
+    }
     logs = []
     for log in json["logs"]?.array ?? [] {
       guard let core = key(log["key"]), let length = log["length"]?.unsigned, let fork = log["fork"]?.unsigned,

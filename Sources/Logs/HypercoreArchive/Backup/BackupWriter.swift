@@ -9,6 +9,8 @@ public struct BackupWriter {
     public var base: Fixed32?
     public var local: Fixed32?
     public var server: Fixed32?
+    /// See ``BackupManifest/options``.
+    package var options: [String]?
 
     public init(base: Fixed32? = nil, local: Fixed32? = nil, server: Fixed32? = nil) {
       self.base = base
@@ -80,7 +82,7 @@ public struct BackupWriter {
     if checksFirst { try judge() }
     let manifest = BackupManifest(
       created: created, software: software, base: found.base, local: found.local, server: found.server,
-      logs: try copy.headsOfLogs(), files: sources.map(\.file))
+      logs: try copy.headsOfLogs(), files: sources.map(\.file), options: found.options)
     try pack(manifest, sources, beforeEnd: judge, to: sink)
     return manifest
   }

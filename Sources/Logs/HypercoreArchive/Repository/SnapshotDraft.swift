@@ -122,7 +122,7 @@ package final class SnapshotDraft {
     let sources = try writer.sources(in: folder.path, contents: [])
     var manifest = BackupManifest(
       created: created, software: software, base: labels.base, local: labels.local, server: labels.server,
-      logs: try open().headsOfLogs(), files: sources.map(\.file))
+      logs: try open().headsOfLogs(), files: sources.map(\.file), options: labels.options)
     manifest.snapshot = describe(manifest)
     manifest.snapshot?.files = try files()
     manifest.snapshot?.packs = packs

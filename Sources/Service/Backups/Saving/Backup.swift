@@ -16,6 +16,8 @@ package struct Backup {
     package let size: UInt64
   }
 
+  /// The options of the store's node, without secrets and commands, for the manifest.
+  package var nodeOptions: [String]?
   let store: Corestore
   let directory: String
   let hasSecrets, allowsDamage: Bool
@@ -143,7 +145,9 @@ package struct Backup {
     guard let base = try RegistryNode.baseKey(in: copy) else { return BackupWriter.Labels() }
     let local = try copy.namespace(RegistryNode.namespace).get(name: "local", isReadOnly: true).key
     // The copy lacks the secrets from which the server's key is derived.
-    return BackupWriter.Labels(base: base, local: local, server: try? RegistryNode.serverKey(in: store))
+    var labels = BackupWriter.Labels(base: base, local: local, server: try? RegistryNode.serverKey(in: store))
+    labels.options = nodeOptions
+    return labels
   }
 
   func risk(ofPlace path: String) -> String? {

@@ -6,6 +6,7 @@ import Hypercore
 import HypercoreArchive
 import JSON
 import NodeAdmin
+import NodeToolKit
 import StoreToolKit
 import ToolKit
 
@@ -33,9 +34,10 @@ extension BackupCommand {
         "`registry-admin backup --allow-damage` saves what can be read"
       ]
     }
-    let backup = Backup(
+    var backup = Backup(
       store, directory: directory, hasSecrets: hasSecrets, allowsDamage: allowsDamage, MessageReporter(),
       verdict: inspector.judge)
+    backup.nodeOptions = NodeRecord(directory: directory).optionsForBackup()?.words
     var snapshot: SnapshotRun?
     do {
       if let repository {

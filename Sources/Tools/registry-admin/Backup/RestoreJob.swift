@@ -43,7 +43,7 @@ extension RestoreCommand {
     let restored = try restoration.run(reader, of: snapshot?.repository, to: path, verdict: inspector.judge) {
       try Restored($0, options)
     }
-    if !isDryRun, restored != nil { NodeRecord(directory: path).recordRestore(of: nil) }
+    if !isDryRun, restored != nil { NodeRecord(directory: path).recordRestore(of: reader.manifest.nodeOptions) }
     try report(reader.manifest, snapshot?.number, path, restored)
     if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {
@@ -98,6 +98,7 @@ extension RestoreCommand {
       object["files"] = .integer(Int64(manifest.largeFiles.count))
       object["snapshot"] = number.map { .integer(Int64($0)) }
       object["created"] = .integer(Int64(manifest.created))
+      object["options"] = manifest.nodeOptions.map { JSON.array($0.words.map { .string($0) }) } ?? JSON.null
       try output.line(.object(object))
     } else {
       let age = Age.text(since: manifest.created)
@@ -106,6 +107,9 @@ extension RestoreCommand {
       if isDryRun { try output.line("the archive is sound") }
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }
+      if let old = manifest.nodeOptions {
+        try output.line("options of the old node, not applied: \(SafeText.line(old.text))")
+      }
     }
     try output.flush()
     restored?.standing.schema.own?.warnOfMissingPrograms(in: path)
