@@ -63,12 +63,10 @@ package struct LoadChanges {
   package init(
     entries: [Range<UInt64>], of writer: Fixed32, stored: VectorClock, viewLength: UInt64, in order: StoredSignedOrder
   ) throws {
-    guard let first = entries.first, let last = entries.last else { return }
-    let end = Checkout(key: writer, length: last.upperBound)
+    guard let first = entries.first else { return }
     var place = order.end
     do {
       let newest = try order.state(atMost: place)
-      guard newest.lengths.includes(end) else { throw Obstacle.unsigned }
       place = try order.place(before: Checkout(key: writer, length: first.lowerBound + 1), within: newest)
       var state = try order.state(atMost: place)
       startLength = state.viewLength
@@ -83,11 +81,19 @@ package struct LoadChanges {
           try add(foreign: StepWrites(step, in: order))
         }
       }
-      // The system view may be signed further than the database.
-      guard state.lengths.includes(end) else { throw Obstacle.unsigned }
+      // A write of an equal value changes no view, so nodes need not sign it until another write follows.
+      let signedLength = state.lengths[writer] ?? 0
+      for range in entries {
+        for index in range.clamped(to: signedLength..<UInt64.max) {
+          guard try Self.changesNothing(Checkout(key: writer, length: index + 1), after: state, in: order) else {
+            throw Obstacle.unsigned
+          }
+        }
+      }
       guard state.viewLength >= viewLength else { throw Obstacle.laterUnsigned }
       for (key, end) in stored where !state.removed.contains(key) {
         for length in stride(from: end, to: state.lengths[key] ?? 0, by: -1) {
+          if key == writer, entries.contains(where: { $0.contains(length - 1) }) { continue }
           try add(unsigned: Checkout(key: key, length: length), in: order)
         }
       }
@@ -96,21 +102,25 @@ package struct LoadChanges {
     }
   }
 
-  /// A write of an equal value changes no view, so nodes need not sign it until another write follows.
+  /// Whether a log entry would leave all records as they are in a state.
+  private static func changesNothing(
+    _ entry: Checkout, after state: OrderState, in order: StoredSignedOrder
+  ) throws -> Bool {
+    let view = try order.view.signed(state.viewLength)
+    let writes = LoggedWrite.all(in: [(entry, try order.message(entry).value)], try view.definition())
+    return try writes.allSatisfy { write in
+      try write.changes?.allSatisfy { try $0.keeps(view.get($0.collection, $0.value)) } ?? false
+    }
+  }
+
+  /// Notes the records to which an entry that is not signed gives the same values as the load.
   private mutating func add(unsigned entry: Checkout, in order: StoredSignedOrder) throws {
     for write in LoggedWrite.all(in: [(entry, try order.message(entry).value)], try order.view.definition()) {
       for change in write.changes ?? [] {
         // Members ignore a change whose key cannot be written.
         guard let target = try? change.target(), let record = byTarget[target], try !write.isDecided(in: order.view)
         else { continue }
-        let value: Value? =
-          switch change.kind {
-          case .put: .some(change.value)
-          case .patch: record.after.map { (try? change.patching($0)) ?? $0 }
-          case .delete: .none
-          }
-        guard try record.collection.storedJSON(value) == record.collection.storedJSON(record.after) else { continue }
-        byTarget[target]?.isRewritten = true
+        if try change.keeps(record.after) { byTarget[target]?.isRewritten = true }
       }
     }
   }
@@ -145,5 +155,19 @@ package struct LoadChanges {
       }
       byTarget[written.target] = record
     }
+  }
+}
+
+extension Change {
+  /// Whether the change leaves a record as it is. Nil stands for no record.
+  fileprivate func keeps(_ record: Value?) throws -> Bool {
+    // A patch that does not fit is refused, and changes nothing.
+    let result: Value? =
+      switch kind {
+      case .put: .some(value)
+      case .patch: record.map { (try? patching($0)) ?? $0 }
+      case .delete: .none
+      }
+    return try collection.storedJSON(result) == collection.storedJSON(record)
   }
 }
