@@ -16,6 +16,8 @@ package struct Conflict {
   package let state: ConflictState
   let write: LoggedWrite
   let cause: Cause
+  /// The heads of the order that has decided the conflict. Only a write that has seen them all can know of the conflict.
+  let heads: [Checkout]
   private let definition: Definition
 
   fileprivate init(_ mark: ConflictMark, _ cache: StepCache) throws {
@@ -25,6 +27,7 @@ package struct Conflict {
     state = try mark.state(in: cache.order.view)
     guard let winning = mark.winner else {
       cause = .refused(try lost.outcome(of: mark.loser.number))
+      heads = lost.step.after.heads
       return
     }
     let won = try cache.writes(after: winning.place)
@@ -35,6 +38,7 @@ package struct Conflict {
       })
     else { throw LogError.notStored }
     cause = .replaced(record, loser: loser, winner: winner)
+    heads = won.step.after.heads
   }
 
   /// The request that dismisses the conflict.

@@ -38,6 +38,8 @@ package final class ConflictFinder {
   private var places: [Checkout: UInt64] = [:]
   /// What each writer saw at its last refused write. The next refusal of a backlog goes on from there.
   private var writerStates: [Fixed32: WriterState] = [:]
+  /// For the steps with copies that ``heldAtItsNode(_:)`` was asked about, the verdicts on all their writes.
+  private var copyVerdicts: [UInt64: [Int: ConflictMark.Verdict]] = [:]
 
   package init(_ order: any SignedOrder, after state: OrderState) {
     (self.state, cache, seen, lastWrites) = (state, StepCache(order), SeenEntries(order, from: state), state.lengths)
@@ -68,7 +70,7 @@ package final class ConflictFinder {
 
   private func examine(_ step: OrderStep) throws -> Finding {
     var finding = Finding(isMerge: !step.ignored.isEmpty)
-    if window?.expiry ?? .max < state.place { (window, places, writerStates) = (nil, [:], [:]) }
+    if window?.expiry ?? .max < state.place { (window, places, writerStates, copyVerdicts) = (nil, [:], [:], [:]) }
     if try finding.isMerge
       || step.hasValues && step.applied.contains(where: { try order.view.refusal(of: Ticket($0)) != nil })
     {
@@ -96,6 +98,24 @@ package final class ConflictFinder {
 
   private func refusals(in writes: StepWrites) throws -> [ConflictMark] {
     let numbers = try writes.writes.indices.filter(writes.isRefused)
+    let verdicts = try verdicts(on: numbers, in: writes)
+    return numbers.map { ConflictMark(refused: $0, of: writes, verdicts[$0] ?? .unknownAtItsNode) }
+  }
+
+  /// Whether the copy of a write had taken effect at its own node. In doubt it had, so that no write comes back twice.
+  private func heldAtItsNode(_ copy: ConflictMark.Write) throws -> Bool {
+    let writes = try cache.writes(after: copy.place)
+    let write = writes.writes[copy.number]
+    guard write.id != nil, write.changes?.contains(where: \.mayBeRefused) == true else { return true }
+    if copyVerdicts[copy.place] == nil {
+      let applied = Array(writes.writes.indices.dropFirst(writes.ignoredCount))
+      copyVerdicts[copy.place] = try verdicts(on: applied, in: writes)
+    }
+    return copyVerdicts[copy.place]?[copy.number] != .refusedAtItsNode
+  }
+
+  /// The result lacks the writes whose history is not stored.
+  private func verdicts(on numbers: [Int], in writes: StepWrites) throws -> [Int: ConflictMark.Verdict] {
     var verdicts: [Int: ConflictMark.Verdict] = [:]
     for (writer, own) in Dictionary(grouping: numbers, by: { writes.writes[$0].node.key }) {
       if let found = try ifStored({ try judge(own, by: writer, in: writes) }) {
@@ -104,19 +124,19 @@ package final class ConflictFinder {
         writerStates[writer] = nil
       }
     }
-    return numbers.map { ConflictMark(refused: $0, of: writes, verdicts[$0] ?? .unknownAtItsNode) }
+    return verdicts
   }
 
-  /// Judges the refused writes of one writer in a step, by the state that the writer had seen.
+  /// Judges writes of one writer in a step, by the state that the writer had seen.
   private func judge(_ numbers: [Int], by writer: Fixed32, in writes: StepWrites) throws -> [Int: ConflictMark.Verdict]
   {
     let before = writes.step.before
     let entries = try writes.step.ignored.filter { try order.message($0).value != nil } + writes.step.applied
     guard let last = entries.last(where: { $0.key == writer }) else { return [:] }
     let clock = try seen.clock(of: last, after: before)
-    let first = try firstPlace(missedBy: clock) ?? before.place
+    let first = try min(firstPlace(missedBy: clock) ?? before.place, before.place)
     let state =
-      if let known = writerStates[writer], known.continues(to: clock, missingFrom: first) {
+      if let known = writerStates[writer], known.continues(to: writes.step, seeing: clock, missingFrom: first) {
         known
       } else {
         WriterState(from: first == before.place ? before : try order.state(atMost: first), cache)
@@ -145,11 +165,16 @@ package final class ConflictFinder {
     var waiting: [UInt64: [(record: Int, link: WriteWindow.Link, overwrites: [Overwrite])]] = [:]
     var (places, marks) = (Heap<UInt64>(), [ConflictMark]())
     var lostToPuts: [Int] = []
-    // A retry or a repair may be stored at two nodes. A winner that had seen the later copy had seen the effect of the first one.
-    var seenCopies: Set<LoggedWrite.Original> = []
+    // A retry or a repair may be stored at two nodes. A winner that had seen the later copy had seen the effect of the first one,
+    // unless the copy was refused at its node.
+    var seenCopies: [LoggedWrite.Original: Set<ConflictMark.Write>] = [:]
     func noteCopies(in step: StepWrites, of target: [UInt8]) {
-      let all = step.recordNumbers[target].map(step.writes(onRecord:)) ?? []
-      seenCopies.formUnion(all.filter { clock.includes($0.node) }.compactMap(\.original))
+      let numbers = step.recordNumbers[target].map(step.numbers(onRecord:)) ?? []
+      for number in numbers where clock.includes(step.writes[number].node) {
+        for original in step.writes[number].originals {
+          seenCopies[original, default: []].insert(ConflictMark.Write(step, number))
+        }
+      }
     }
     func search(_ record: Int, at link: WriteWindow.Link?, _ overwrites: () throws -> [Overwrite]) throws {
       guard let link, link.place >= start, case let open = try overwrites().filter({ !$0.isExplained }), !open.isEmpty
@@ -177,7 +202,8 @@ package final class ConflictFinder {
         let effects = try earlier.recordNumbers[writes.records[item.record].target].map(earlier.effects) ?? []
         noteCopies(in: earlier, of: writes.records[item.record].target)
         for effect in effects.reversed() {
-          let wasSeen = clock.includes(effect.write.node) || effect.write.original.map(seenCopies.contains) == true
+          let copies = effect.write.originals.flatMap { seenCopies[$0] ?? [] }
+          let wasSeen = try clock.includes(effect.write.node) || copies.contains(where: heldAtItsNode)
           for index in item.overwrites.indices {
             let overwrite = item.overwrites[index]
             guard item.overwrites[index].replaces(effect, wasSeen: wasSeen) else { continue }

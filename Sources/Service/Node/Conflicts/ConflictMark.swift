@@ -16,10 +16,12 @@ package enum ConflictState: String, Sendable {
 
 /// Where the writes of a conflict are in a ``SignedOrder``, and what only a walk along that order can tell about them.
 package struct ConflictMark: Hashable, Sendable {
-  struct Write: Hashable {
+  struct Write: Hashable, Comparable {
     /// The place before its step, and its number there.
     let place: UInt64
     let number: Int
+
+    static func < (first: Self, second: Self) -> Bool { (first.place, first.number) < (second.place, second.number) }
   }
 
   /// Whether the lost write may come back. The numbers are stored.
@@ -42,7 +44,8 @@ package struct ConflictMark: Hashable, Sendable {
   /// The number of the replaced record in the winner's step.
   let record: Int
   var verdict: Verdict
-  /// The parts of the record that writes between the lost write and the winner had already overwritten.
+  /// The parts of the record that writes between the lost write and the winner had already overwritten, or had
+  /// computed anew by a program.
   let superseded: [FieldPath]
 
   /// The mark of a refused or ignored write.
@@ -70,12 +73,13 @@ package struct ConflictMark: Hashable, Sendable {
     winner = Write(later, winning)
     self.record = record
     verdict = .lost
-    superseded = overwrite.replacedPaths
+    superseded = overwrite.supersededPaths
   }
 
   package var kind: ConflictKind { winner == nil ? .refused : .replaced }
-  /// The place before the step that has decided it.
-  var place: UInt64 { (winner ?? loser).place }
+  /// The write at which the order has decided the conflict, and the place before its step.
+  var deciding: Write { winner ?? loser }
+  var place: UInt64 { deciding.place }
   /// Sorts as lists do. The writes that have lost one record to one winner follow each other.
   var rank: (UInt64, Int, Int, UInt64, Int) { (place, winner?.number ?? -1, record, loser.place, loser.number) }
 

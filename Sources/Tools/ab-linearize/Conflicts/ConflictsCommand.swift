@@ -70,7 +70,7 @@ struct ConflictsCommand: ParsableCommand {
     }
     gaps.add(finder.remainingGap)
     if requests {
-      var repairs = RepairRequests(for: open, finder, untrackedLength: input.untrackedLength)
+      var repairs = try RepairRequests(for: open, finder, untrackedLength: input.untrackedLength)
       try RepairReport.write(&repairs, to: output)
       for position in repairs.missing { gaps.add(0...position.viewLength) }
     } else if !dismissals, !options.json, counts != ConflictCounts() {

@@ -9,20 +9,25 @@ import ToolKit
 enum RepairReport {
   /// How many conflicts are named for each reason. A large merge would otherwise bury the other reasons.
   private static let namedCount = 20
+  private static let doubt =
+    "a later write looks like a repair by release 0.5.0; if you have sent repairs with that release, dismiss the conflict"
 
   static func write(_ repairs: inout RepairRequests, to output: Output) throws {
     var left = Remarks()
     var partial = Remarks()
+    var inDoubt = Remarks()
     while let (conflict, advice) = try repairs.next() {
       switch advice {
       case .left(let reason): try left.add(conflict, reason.text)
-      case .request(let request, let spared):
+      case .request(let request, let spared, let isInDoubt):
         try output.line(request)
+        if isInDoubt { try inDoubt.add(conflict, doubt) }
         guard !spared.isEmpty else { continue }
         try partial.add(conflict, "later work has changed \(DisplayText.code(spared.joined(separator: ", ")))")
       }
     }
     try output.flush()
+    inDoubt.warn(that: "check before you send")
     partial.warn(that: "repaired only in part")
     left.warn(that: "left to you")
     guard !left.reasons.isEmpty else { return }

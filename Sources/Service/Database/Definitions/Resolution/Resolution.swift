@@ -1,3 +1,4 @@
+import ByteCoding
 import CompactEncoding
 package import JSON
 package import SchemaJSON
@@ -12,14 +13,22 @@ package struct Resolution: Sendable {
   package let changes: [Change]
   /// The names of the records that the request is about.
   package let names: [JSON]
+  /// The id of an ignored write. Its repair takes that id, so that the repair and a retry by the write's caller count once.
+  package let writeID: WriteID?
 
   private static let repairs = "repairs"
   private static let asPatch = "asPatch"
+  private static let writeIDMember = "writeId"
   private static let dismiss = "dismiss"
 
   /// The request that repairs a conflict by some changes.
-  package static func repair(of conflict: ConflictID, by changes: [Change]) throws -> JSON {
-    ["changes": .array(try changes.map { .object(try item($0, conflict)) })]
+  package static func repair(of conflict: ConflictID, by changes: [Change], usingUp id: WriteID? = nil) throws -> JSON {
+    let items = try changes.map { change -> JSON in
+      var item = try item(change, conflict)
+      if let id { item[writeIDMember] = .string("\(Hex.encode(id.series))/\(id.number)") }
+      return .object(item)
+    }
+    return ["changes": .array(items)]
   }
 
   /// The request that repairs a conflict by a patch.
@@ -55,6 +64,10 @@ extension Resolution {
     guard items.allSatisfy({ $0[Self.repairs] == named }) else {
       throw FormError("all changes of a repair must name the same conflict in repairs")
     }
+    let writeID = items[0][Self.writeIDMember]
+    guard items.allSatisfy({ $0[Self.writeIDMember] == writeID }) else {
+      throw FormError("all changes of a repair must have the same writeId")
+    }
     request["changes"] = .array(items.map(Self.plain))
     var changes = try definition.changes(.object(request), stamp)
     for (index, item) in items.enumerated() {
@@ -64,7 +77,8 @@ extension Resolution {
       }
     }
     self.init(
-      conflict: try Self.id(named), changes: changes, names: changes.map { $0.collection.name(of: $0.value) })
+      conflict: try Self.id(named), changes: changes, names: changes.map { $0.collection.name(of: $0.value) },
+      writeID: try Self.writeID(writeID))
   }
 
   private init(dismissal item: JSON) throws(FormError) {
@@ -73,7 +87,7 @@ extension Resolution {
     guard let names = members["names"]?.array, conflict.isAbout(names) else {
       throw FormError("the id and the names do not belong together; `ab-linearize conflicts --dismissals` prints both")
     }
-    self.init(conflict: conflict, changes: [], names: names)
+    self.init(conflict: conflict, changes: [], names: names, writeID: nil)
   }
 
   private static func id(_ json: JSON) throws(FormError) -> ConflictID {
@@ -83,10 +97,20 @@ extension Resolution {
     return id
   }
 
+  private static func writeID(_ json: JSON?) throws(FormError) -> WriteID? {
+    guard let json else { return nil }
+    let parts = (json.string ?? "").split(separator: "/", omittingEmptySubsequences: false)
+    guard parts.count == 2, let series = Hex.decode(String(parts[0])), series.count == WriteID.seriesSize,
+      let number = UInt64(parts[1]), number < WriteID.numberLimit
+    else { throw FormError("expected 32 hex digits, a slash and a number in writeId; found \(json)") }
+    return WriteID(series: series, number: number)
+  }
+
   private static func plain(_ item: JSON) -> JSON {
     guard var object = item.object else { return item }
     object[repairs] = .none
     object[asPatch] = .none
+    object[writeIDMember] = .none
     return .object(object)
   }
 

@@ -61,15 +61,17 @@ extension ConflictIndex {
   /// The first requests that repair the open conflicts, and the conflicts before them that get no request.
   package func requests(in order: StoredSignedOrder, _ selection: ConflictSelection, limit: Int) throws -> JSON {
     var (index, finder, gaps) = try caughtUp(with: order, since: selection.since)
-    var repairs = RepairRequests(
+    var repairs = try RepairRequests(
       for: index.open.values.filter(selection.includes), finder, untrackedLength: index.untrackedLength)
     var (requests, left, spared) = ([JSON](), [JSON](), [JSON]())
+    var inDoubt: [JSON] = []
     var size = 0
     while requests.count < limit, size < Self.maximumListSize, let (conflict, advice) = try repairs.next() {
       let id = JSON.string("\(conflict.mark.id)")
       switch advice {
-      case .request(let request, let fields):
+      case .request(let request, let fields, let isInDoubt):
         requests.append(request)
+        if isInDoubt { inDoubt.append(id) }
         size += request.utf8().count
         if !fields.isEmpty { spared.append(["id": id, "fields": .array(fields.map { .string($0) })]) }
       case .left(let reason):
@@ -78,7 +80,9 @@ extension ConflictIndex {
       }
     }
     for position in repairs.missing { gaps.add(0...position.viewLength) }
-    let lists: [(String, JSON)] = [("requests", .array(requests)), ("left", .array(left)), ("spared", .array(spared))]
+    let lists: [(String, JSON)] = [
+      ("requests", .array(requests)), ("left", .array(left)), ("spared", .array(spared)), ("inDoubt", .array(inDoubt)),
+    ]
     return index.answer(lists, hasMore: !repairs.isAtEnd, gaps)
   }
 

@@ -5,7 +5,7 @@ package enum RepairAdvice {
   /// Why a conflict gets no request, and is left to a person.
   package enum Reason: String, Error {
     case laterWork, secondCreation, unseenWork, unknownOutcome, doesNotFit, alreadyThere
-    case sentAgain, earlierRelease, notAboutRecords, dropped
+    case superseded, sentAgain, earlierRelease, notAboutRecords, dropped, modelWithVersions
 
     package var text: String {
       switch self {
@@ -15,16 +15,20 @@ package enum RepairAdvice {
       case .unknownOutcome: "this node cannot tell whether the write had held at its own node"
       case .doesNotFit: "the lost change does not fit the present record: a condition fails, or a sum is out of range"
       case .alreadyThere: "the record already has the lost values"
+      case .superseded: "a later lost write has changed the same fields, and its repair brings back the result of both"
       case .sentAgain: "its caller has sent the write again"
       case .earlierRelease:
         "the record has changed since, perhaps by a repair with an earlier release, which did not record repairs"
       case .notAboutRecords: "no request can repeat a call of a program, or a change of a model or of the schema"
       case .dropped: "the collection was dropped"
+      case .modelWithVersions:
+        "the write would delete or create the entry of a model with versions; `hc-drive undelete NAME` brings a model back"
       }
     }
   }
 
   /// A request of the method `write`. It leaves out the named fields of the lost write, since later work has changed them.
-  case request(JSON, without: [String])
+  /// It is in doubt if a later write may have been a repair by an earlier release.
+  case request(JSON, without: [String], isInDoubt: Bool)
   case left(Reason)
 }

@@ -10,25 +10,25 @@ import JSON
 package struct RepairRequests {
   private typealias Reason = RepairAdvice.Reason
 
-  /// The conflicts that were passed over, since their writes are not stored any more.
+  /// The conflicts that were passed over, since their writes or later ones are not stored.
   package private(set) var missing: [ConflictPosition] = []
   private let finder: ConflictFinder
   private let untrackedLength: UInt64
   private var marks: ArraySlice<ConflictMark>
   /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
   private var expected: [[UInt8]: Value?] = [:]
-  private var ownLaterWrites: OwnLaterWrites
+  private let later: LaterWrites
 
   private var view: DatabaseView { finder.cache.order.view }
 
   /// - Parameters:
   ///   - marks: those of open conflicts, in any order.
   ///   - untrackedLength: see ``ConflictIndex/untrackedLength``.
-  package init(for marks: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64 = 0) {
+  package init(for marks: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64 = 0) throws {
     self.finder = finder
     self.untrackedLength = untrackedLength
-    ownLaterWrites = OwnLaterWrites(finder.cache.order)
     let sorted = marks.sorted { $0.rank < $1.rank }
+    later = try LaterWrites(after: sorted, finder)
     // A winner may have lost in turn. Its repair comes first, since an earlier repair expects the values of that winner.
     let replaced = sorted.filter { $0.kind == .replaced }.sorted { first, second in
       (first.place, first.winner?.number ?? 0) > (second.place, second.winner?.number ?? 0)
@@ -42,7 +42,9 @@ package struct RepairRequests {
   /// The next conflict, and what can be done about it.
   package mutating func next() throws -> (conflict: Conflict, advice: RepairAdvice)? {
     while let mark = marks.popFirst() {
-      if let conflict = try finder.conflict(at: mark), let advice = try ifStored({ try advise(on: conflict) }) {
+      if mark.place >= later.completeFrom, let conflict = try finder.conflict(at: mark),
+        let advice = try ifStored({ try advise(on: conflict) })
+      {
         return (conflict, advice)
       }
       missing.append(mark.position)
@@ -52,19 +54,20 @@ package struct RepairRequests {
 
   private mutating func advise(on conflict: Conflict) throws -> RepairAdvice {
     do {
+      let evidence = try later.untracked.evidence(about: conflict)
+      if evidence == .strong { throw Reason.earlierRelease }
       switch conflict.cause {
       case .replaced(let record, let loser, let winner):
         try requireRepairable(conflict, [Change(.delete, record.collection, record.key)])
-        return try restore(loser, over: winner, in: record, conflict.mark)
+        let (request, spared) = try restore(loser, over: winner, in: record, conflict.mark)
+        return .request(request, without: spared, isInDoubt: evidence == .weak)
       case .refused(let outcome):
         guard let changes = conflict.write.changes else { return .left(.notAboutRecords) }
         try requireRepairable(conflict, changes)
-        if outcome.kind == .ignored, try conflict.write.isDecided(in: view) { return .left(.sentAgain) }
-        if outcome.kind == .refused {
-          let ordered = try finder.cache.writes(after: conflict.mark.loser.place).step.after.lengths
-          if try ownLaterWrites.overwrite(conflict.write, ordered: ordered) { return .left(.laterWork) }
-        }
-        return try resend(changes, conflict.mark)
+        if later.unaware.overwritten.contains(conflict.mark.id) { return .left(.laterWork) }
+        let id = try outcome.kind == .ignored ? unusedID(of: conflict) : nil
+        let request = try Resolution.repair(of: conflict.mark.id, by: resend(changes, conflict.mark), usingUp: id)
+        return .request(request, without: [], isInDoubt: evidence == .weak)
       }
     } catch let reason as Reason {
       return .left(reason)
@@ -86,25 +89,37 @@ package struct RepairRequests {
     }
   }
 
+  /// A deletion of a model's entry also takes the versions that were published since, and a new entry brings none back
+  /// from the trash.
+  private func spareVersions(from change: Change, over present: Value?) throws {
+    let createsOrDeletes = change.kind == (present == .none ? .put : .delete)
+    guard change.collection.isEntries, createsOrDeletes, let name = change.value["name"].string else { return }
+    let versions = VersionTable(view.bee)
+    let isInTrash = try change.kind == .put && versions.trash(of: name).contains(where: \.isWholeModel)
+    if try isInTrash || versions.has(name) { throw Reason.modelWithVersions }
+  }
+
   // MARK: Replaced writes
 
   private mutating func restore(
     _ loser: RecordEffect, over winner: RecordEffect, in record: StepWrites.Record, _ mark: ConflictMark
-  ) throws -> RepairAdvice {
+  ) throws -> (request: JSON, sparedFields: [String]) {
     let collection = record.collection
     let present: Value? = try expected[record.target] ?? view.get(collection, record.key)
     // A write that has overwritten a repair came after the first conflict, so that write is later work itself.
     let isWinnerLater = loser.write.repaired != nil
     guard let present, !loser.after.isNull, !winner.after.isNull else {
       if isWinnerLater { throw Reason.laterWork }
-      return try restoreWhole(loser, over: winner, in: record, present, mark)
+      return (try restoreWhole(loser, over: winner, in: record, present, mark), [])
     }
+    if later.work.hasReusedKey(record.target, after: mark.deciding) { throw Reason.laterWork }
     let paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
+    if paths.isEmpty, !mark.superseded.isEmpty { throw Reason.superseded }
     let baseline: JSON? = isWinnerLater ? .none : .some(winner.after)
     let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
     expected[record.target] = .some(.some(repair.result))
     let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
-    return .request(try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), without: repair.sparedFields)
+    return (try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), repair.sparedFields)
   }
 
   /// Repeats a lost deletion, or brings a deleted record back.
@@ -114,16 +129,18 @@ package struct RepairRequests {
   private mutating func restoreWhole(
     _ loser: RecordEffect, over winner: RecordEffect, in record: StepWrites.Record, _ present: Value?,
     _ mark: ConflictMark
-  ) throws -> RepairAdvice {
+  ) throws -> JSON {
     let collection = record.collection
     let now = try collection.storedJSON(present)
     let isBack = winner.after.isNull && now == winner.before
     if now.isNull, loser.after.isNull { throw Reason.alreadyThere }
     guard isBack || now == winner.after else { throw Reason.laterWork }
+    if now.isNull, later.work.hasDeleted(record.target, after: mark.deciding) { throw Reason.laterWork }
     let wanted: Value? = try winner.after.isNull ? .some(collection.record(winner.before)) : .none
-    expected[record.target] = .some(wanted)
     let change = Change(restoring: wanted, over: present, in: collection)
-    return .request(try Resolution.repair(of: mark.id, by: [change]), without: [])
+    try spareVersions(from: change, over: present)
+    expected[record.target] = .some(wanted)
+    return try Resolution.repair(of: mark.id, by: [change])
   }
 
   /// The parts of a record that a write has lost to a winner.
@@ -147,8 +164,21 @@ package struct RepairRequests {
 
   // MARK: Refused writes
 
-  /// Sends a transaction again with its own conditions. A change that overwrites without looking gets a condition.
-  private mutating func resend(_ asked: [Change], _ mark: ConflictMark) throws -> RepairAdvice {
+  /// The id under which the caller of an ignored write can still send that write again; nil if there is none.
+  private func unusedID(of conflict: Conflict) throws -> WriteID? {
+    guard let id = conflict.write.id else { return nil }
+    if later.work.hasRepeated(id, after: conflict.mark.loser) { throw Reason.sentAgain }
+    var table = IdempotencyTable(view)
+    switch try table.outcome(of: id) {
+    case nil: return id
+    case .held: throw Reason.sentAgain
+    // The order has refused a repair under this id, so a retry is refused, too.
+    case .refused: return nil
+    }
+  }
+
+  /// The changes that send a transaction again with its own conditions. A change that overwrites without looking gets a condition.
+  private mutating func resend(_ asked: [Change], _ mark: ConflictMark) throws -> [Change] {
     var changes = asked
     var results: [[UInt8]: Value?] = [:]
     var holds = true
@@ -160,6 +190,7 @@ package struct RepairRequests {
       }
       let target = try change.target()
       let present: Value? = try expected[target] ?? view.get(change.collection, change.value)
+      try spareVersions(from: change, over: present)
       // A patch of a missing record is refused in any case.
       if !change.blindPaths.isEmpty, change.kind != .patch || present != .none {
         changes[index].condition = .init(present)
@@ -167,7 +198,7 @@ package struct RepairRequests {
       if let result = try changes[index].result(on: present) { results[target] = .some(result) } else { holds = false }
     }
     if holds { expected.merge(results) { $1 } }
-    return .request(try Resolution.repair(of: mark.id, by: changes), without: [])
+    return changes
   }
 
   /// The record of a change, as it was after the order had decided a conflict.
@@ -175,8 +206,9 @@ package struct RepairRequests {
     try view.signed(mark.position.viewLength).get(change.collection, change.value)
   }
 
+  /// Whether later work has changed parts of a record, and they still differ.
   private func hasChanged(_ paths: [FieldPath], of change: Change, since mark: ConflictMark) throws -> Bool {
-    guard !paths.isEmpty else { return false }
+    guard try later.work.hasChanged(paths, of: change.target(), after: mark.deciding) else { return false }
     let then = try change.collection.storedJSON(record(of: change, at: mark))
     let now = try change.collection.storedJSON(view.get(change.collection, change.value))
     return paths.contains { then.member(at: $0) != now.member(at: $0) }

@@ -31,12 +31,12 @@ final class WriterState {
     self.cache = cache
   }
 
-  /// Whether this state can go on to a later write of its writer, which first missed an entry after a place.
-  func continues(to clock: VectorClock, missingFrom place: UInt64) -> Bool {
-    place <= reached.place && !firstMissed.values.contains(where: clock.includes)
+  /// Whether this state can go on to a step of its writer, who had seen a clock, and first missed an entry after a place.
+  func continues(to step: OrderStep, seeing clock: VectorClock, missingFrom place: UInt64) -> Bool {
+    place <= reached.place && reached.place <= step.before.place && !firstMissed.values.contains(where: clock.includes)
   }
 
-  /// Judges refused or ignored writes of one step and one writer, who had seen the entries of a clock.
+  /// Judges refused, repeated or ignored writes of one step and one writer, who had seen the entries of a clock.
   func judge(_ numbers: [Int], of writes: StepWrites, seeing clock: VectorClock) throws -> [Int: ConflictMark.Verdict] {
     let isRemoved = numbers.contains { $0 < writes.ignoredCount }
     while reached.place < writes.step.before.place, let step = try cache.order.step(after: reached) {

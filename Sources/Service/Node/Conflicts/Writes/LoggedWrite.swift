@@ -62,7 +62,11 @@ package struct LoggedWrite {
     case write(WriteID)
   }
 
-  var original: Original? { repaired.map(Original.repair) ?? id.map(Original.write) }
+  /// The repair of an ignored write has both: it is also a copy of a retry by that write's caller.
+  var originals: [Original] { [repaired.map(Original.repair), id.map(Original.write)].compactMap(\.self) }
+
+  /// The records that the operation spells out. Members ignore a change whose key cannot be written.
+  var targets: [[UInt8]] { (changes ?? []).compactMap { try? $0.target() } }
 
   /// The names of the records or models that the operation spells out.
   var names: [JSON] {

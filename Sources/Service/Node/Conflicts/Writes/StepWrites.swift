@@ -92,8 +92,8 @@ final class StepWrites {
       ? !write.isDecided(in: view.signed(step.before.viewLength)) : outcome(of: number).kind == .refused
   }
 
-  /// All writes that name a record, also those that were refused or repeated.
-  func writes(onRecord number: Int) -> [LoggedWrite] { records[number].writes.map { writes[$0.number] } }
+  /// The numbers of all writes that name a record, also of those that were refused or repeated.
+  func numbers(onRecord number: Int) -> [Int] { records[number].writes.map(\.number) }
 
   /// What the applied writes did to a record, in their order. The view has only the states before and after all of them.
   func effects(onRecord number: Int) throws -> [RecordEffect] {

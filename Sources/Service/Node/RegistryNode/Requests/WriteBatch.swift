@@ -39,6 +39,8 @@ package struct WriteBatch {
     var isOfEntry = false
     /// The conflict that the call repairs.
     var repaired: ConflictID?
+    /// The id of the ignored write that the call repairs. It becomes ``id`` only when the repair has passed its checks.
+    var repairedWrite: WriteID?
 
     init(_ grant: Grant, notes: CallState? = nil, consistency: ConsistencyGuard? = nil) {
       (self.grant, self.notes, self.consistency) = (grant, notes, consistency)
@@ -107,6 +109,7 @@ package struct WriteBatch {
     let followUps = try operations.flatMap { try self.followUps(after: $0) }
     if let conflict = context.repaired {
       operations = try operations.map { .resolve(conflict, message: try $0.encoded()) }
+      context.id = context.repairedWrite ?? context.id
     }
     let admitted = try operations.map(gate.admit)
     let hasTicket = hasTicket || context.repaired != nil
@@ -188,6 +191,8 @@ package struct WriteBatch {
       for name in resolution.names { try claim(name) }
       // A person may edit a repair, so that it changes other records. Only a caller who may write all records can do that.
       if resolution.names.isEmpty || !resolution.conflict.isAbout(resolution.names) { try claim(.null) }
+      // Using up an id stops the write that has this id, whichever records that write is about.
+      if resolution.writeID != nil { try claim(.null) }
     }
   }
 
