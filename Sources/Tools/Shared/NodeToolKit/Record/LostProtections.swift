@@ -107,12 +107,12 @@ package struct LostProtections {
       process.options.has("--open-write") && lost.names.contains { Protection(rawValue: $0)?.namesWriters == true }
     let wanted = process.options.filter { !$0.isDefault && !(isTooOpen && $0.name == "--open-write") }.updated(
       with: lost)
-    let without = isTooOpen ? " --without open-write" : ""
+    let changes = (isTooOpen ? "--without open-write " : "") + lost.text
     if let stage = process.stage {
-      return "end process \(process.id), and run `\(stage.repeatingCommand)\(without) \(lost.text)`"
+      return "end process \(process.id), and run `\(stage.repeatingCommand + " " + changes)`"
     }
     if NodeLog(directory: record.directory).isOutput(of: process.id) {
-      return "stop the node, and run `registry-admin start\(without) \(lost.text)`"
+      return "stop the node, and run `registry-admin start \(changes)`"
     }
     // Saved options that cannot be read are no way back.
     if let saved = try? record.saved(), lost.names.allSatisfy({ saved[$0] == lost[$0] }) {

@@ -30,11 +30,12 @@ extension NodeRecord {
 
   /// The warning for a run that ignores the saved options; nil if the run has them all anyway.
   package func warningOfUnusedOptions(forRunWith given: OptionList) -> String? {
-    let remedy = "the option --saved uses them"
     let saved: OptionList?
-    do { saved = try self.saved() } catch { return "the saved options are unused; \(remedy), but \(error.message)" }
+    do { saved = try self.saved() } catch {
+      return "the saved options are unused, and cannot be read: \(error.message)"
+    }
     let present = given.absolute
-    let unused = (saved?.names ?? []).filter { saved?[$0] != present[$0] }
-    return unused.isEmpty ? nil : "the saved options are unused: \(unused.joined(separator: ", ")); \(remedy)"
+    guard saved?.names.contains(where: { saved?[$0] != present[$0] }) == true else { return nil }
+    return "the saved options are unused: `registry-admin options` shows them, and --saved uses them"
   }
 }

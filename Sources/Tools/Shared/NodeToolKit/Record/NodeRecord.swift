@@ -44,7 +44,8 @@ package struct NodeRecord: Sendable {
       return
     }
     try options.write(
-      to: savedPath, comment: "The options of `registry-admin start` and `run --saved`, one on each line.")
+      to: savedPath,
+      comment: "The options of `registry-admin start` and `registry-admin run --saved`, one on each line.")
   }
 
   // MARK: The last run
