@@ -31,7 +31,7 @@ extension RegistryAdmin: ToolHelp {
     "options": """
     Show the saved options, and those of the last run:
       registry-admin options
-    Save an audit log for the next `start` or `run --saved`:
+    Save an audit log for the next start:
       registry-admin options --write-log audit.ndjson
     """,
     "status": """

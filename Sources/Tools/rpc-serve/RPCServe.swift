@@ -223,10 +223,14 @@ struct RPCServe: ToolCommand {
   private func tryFirstStart(_ clusterAddresses: [TransportAddress]?) throws {
     let directory = try location.resolve().path
     guard NodeLock.holder(directory: directory) == nil, try !location.hasDatabase() else { return }
-    // This reads the files of permissions and tokens.
-    _ = try node.configuration(stage: nil, tokenFile: http.tokenFile)
     let trial = FirstStartTrial(directory: directory)
-    try writeLog.map(trial.append)
+    // A node that joins creates no database, so only its addresses matter here: the members are about to learn those.
+    if !joins {
+      // This reads the files of permissions and tokens.
+      _ = try node.configuration(stage: nil, tokenFile: http.tokenFile)
+      try writeLog.map(trial.append)
+    }
+    if let port = udp.port, try dht.serverNodes().isChosen { try trial.bind(udpPort: port) }
     // A node without --listen takes another port if the default port is in use.
     let own = clusterAddresses ?? (usesStandardAddress ? [] : addresses)
     try trial.listen(at: own + [http.listen?.address].compactMap(\.self))

@@ -44,10 +44,24 @@ package enum NodeStage: String, CaseIterable, Sendable {
 
   /// Names the missing stage, and the command that brings the stage back as it ran.
   package func absence(in directory: String) -> String {
-    let lines = readStateFile(lastRunPath(in: directory))?.split(separator: UInt8(ascii: "\n")) ?? []
-    let hadOptions = lines.contains { $0.first == UInt8(ascii: "-") }
-    return "the stage \(rawValue), which is not running: `\(hadOptions ? repeatingCommand : command)` starts it"
+    let start = "the stage \(rawValue), which is not running: "
+    let hadOptions = Self.hasOptions(lastRunPath(in: directory))
+    if hadOptions == true { return start + "`\(repeatingCommand)` starts it" }
+    // No command may be offered that would run the node without its protections.
+    if hadOptions == nil, self != .order, Self.hasOptions(Self.protectionsPath(in: directory)) == true {
+      return start + "its options are not recorded, so start it as you did before, with the protections that "
+        + "`registry-admin options` shows"
+    }
+    return start + "`\(command)` starts it"
   }
+
+  /// Whether a file of the store's record of options has any; nil if there is no such file.
+  private static func hasOptions(_ path: String) -> Bool? {
+    readStateFile(path)?.split(separator: UInt8(ascii: "\n")).contains { $0.first == UInt8(ascii: "-") }
+  }
+
+  /// The file with the protections that the node has had.
+  package static func protectionsPath(in directory: String) -> String { directory + "/node.protections" }
 
   /// The file with the options of the stage's last run, one on each line.
   package func lastRunPath(in directory: String) -> String { directory + "/node.last-run." + rawValue }

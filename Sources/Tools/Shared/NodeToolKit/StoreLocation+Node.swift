@@ -7,7 +7,7 @@ extension StoreLocation {
   /// Reads from a store that may not exist yet. Any other failure to open the store is thrown, so that no caller takes a full
   /// disk, damage or a newer format for an empty store.
   ///
-  /// - Parameter mayChange: whether the store may be opened for writing. That frees its reserve when the disk is too full for a reader.
+  /// - Parameter mayChange: whether a store that no reader can open may give up its reserve of space, and be opened for writing.
   /// - Returns: nil if there is no store, or the store has no database.
   package func readDatabase<Result>(mayChange: Bool = true, _ body: (Corestore) throws -> Result) throws -> Result? {
     func read() throws -> Result? {
@@ -17,6 +17,7 @@ extension StoreLocation {
     do { return try read() } catch StoreError.missing {
       return nil
     } catch is StoreError where mayChange {
+      Room(store: try resolve().path).useReserve()
       return try withExtendedLifetime(try open(), read)
     }
   }

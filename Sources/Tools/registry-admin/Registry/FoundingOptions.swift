@@ -42,6 +42,7 @@ struct FoundingOptions: ParsableArguments {
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
   }
 
+  var isInvited: Bool { join != nil || joinFile != nil }
   var joinOption: String { joinFile == nil ? "--join" : "--join-file" }
 
   /// - Parameter existing: opens the node of the store, if there is one. The file of an invitation that it has used may

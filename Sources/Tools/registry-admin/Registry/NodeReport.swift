@@ -162,7 +162,7 @@ struct NodeReport {
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })
     object["problems"] = .array(problems.map { $0.problemJSON(options.text) })
-    object["lostProtections"] = .array(lostProtections.all.map(\.json))
+    object["lostProtections"] = lostProtections.json
     status.addStopVerdict(on: keys.local, to: &object)
     return .object(object)
   }

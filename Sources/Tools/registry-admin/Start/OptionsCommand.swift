@@ -10,7 +10,7 @@ import ToolKit
 struct OptionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "options", abstract: "Show or change the saved options of a node, without starting it.",
-    discussion: "`start` and `run --saved` use the saved options.")
+    discussion: "`registry-admin start` and `registry-admin run --saved` use the saved options.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

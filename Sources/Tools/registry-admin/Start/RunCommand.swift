@@ -62,7 +62,10 @@ struct RunCommand: ParsableCommand {
     }
     let command = try usesSavedOptions ? Self.parsed(addingSavedOptions(to: words)) : self
     let arguments = try command.serverArguments() + Messages.arguments
-    try command.check(arguments, starts: true)
+    do { try command.check(arguments, starts: true) } catch let code as ExitCode where usesSavedOptions {
+      Messages.hint("the saved options are in \(NodeRecord(directory: try location.resolve().path).savedPath)")
+      throw code
+    }
     if command.founding.cluster.isGiven { Signals.outliveTerminal() }
     try command.setUp(for: .run)
     if NodeLock.holder(directory: try location.resolve().path) == nil {
@@ -90,6 +93,7 @@ struct RunCommand: ParsableCommand {
         .usage, "no options are saved in \(record.directory)",
         hints: ["`registry-admin options --listen ADDRESS` saves the first one"] + SavedOptions.hintsForCopy(record))
     }
+    for name in dropped where !saved.has(name) { Messages.warning("\(name) is not a saved option") }
     let all = try saved.filter { !dropped.contains($0.name) }.updated(with: Self.overrides(in: words))
     return ["--store", record.directory] + all.words
   }
@@ -165,8 +169,7 @@ struct RunCommand: ParsableCommand {
   /// Lets the server check its options, and report what is wrong with them.
   private func check(_ arguments: [String], starts: Bool) throws {
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
-    let isInvited = (founding.join ?? founding.joinFile) != nil
-    let joins = try isInvited || founding.neverCreates && !location.hasDatabase()
+    let joins = try founding.isInvited || founding.neverCreates && !location.hasDatabase()
     let plan = Self.plan(joins: joins, isPrivate: founding.isPrivate, starts: starts)
     let words = ([arguments[0], "--check"] + arguments[1...] + plan).map { (word: String) in strdup(word) } + [nil]
     defer { for word in words { free(word) } }

@@ -14,7 +14,7 @@ struct StageRestart {
   ///   - given: options that replace those of the same name.
   ///   - dropped: the names of options to leave out.
   func run(given: OptionList, dropped: [String]) throws {
-    guard let last = try NodeRecord(directory: directory).lastRun(of: stage) else {
+    guard let last = try NodeRecord(directory: directory).optionsForRestart(of: stage) else {
       throw ToolError(
         .refused, "the options of the stage \(stage.rawValue) are not recorded in \(directory)",
         hint: "run `\(stage.command)` with the options that the stage needs")
@@ -22,9 +22,14 @@ struct StageRestart {
     let options = last.filter { !dropped.contains($0.name) }.updated(with: given.absolute)
     // The record has these settings as options, if the stage had them.
     for setting in OptionList.settings { unsetenv(setting.variable) }
+    if try options.addingSettings(of: stage, { try Settings().value($0) }) != options {
+      // The configuration file would give the stage a setting that it did not have.
+      setenv("HYPERTOOLS_CONFIG", "/dev/null", 1)
+    }
     let command = stage.command.split(separator: " ").map(String.init)
-    let shown = options.filter { !$0.isCommand }
-    if !shown.options.isEmpty, !options.has("--json") { Messages.note("the stage \(stage.rawValue) has \(shown.text)") }
+    // A command may hold a secret.
+    let shown = options.options.map { $0.isCommand ? $0.name + " …" : $0.description }.joined(separator: " ")
+    if !shown.isEmpty, !options.has("--json") { Messages.note("the stage \(stage.rawValue) has \(shown)") }
     try RunCommand.become(command + ["--store", Folder.absolute(directory)] + options.words + Messages.arguments)
   }
 }

@@ -40,59 +40,9 @@ struct StartCommand: ParsableCommand {
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
-    let record = NodeRecord(directory: directory)
     try SavedOptions.refuseAsRoot(in: directory)
-    let hadDatabase = try location.hasDatabase()
-    // An earlier start may have set the store up, and then failed.
-    let isNew = !hadDatabase || record.isCreation
-    let saved = try SavedOptions(
-      record, given: OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? [])), dropped: dropped,
-      hasDatabase: hadDatabase)
     var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
-    if let process = try runningNode(in: directory, hasDatabase: hadDatabase, &patience) {
-      try saved.requireSame(as: process)
-    } else {
-      try saved.requireReadableFiles()
-      try saved.requireAny()
-    }
-
-    // The node must not depend on the working directory, or keep its disk from being unmounted.
-    if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
-    guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
-    let runWords = ["--store", directory] + saved.all.words
-    let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
-    let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
-    let newStore = NewStore(command.location, directory: directory)
-    if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
-
-    let createdLength = try newStore?.founderLength()
-
-    // Of two starts at once, the second finds the node of the first.
-    let lock = try NodeLog(directory: directory).open()
-    flock(lock, LOCK_EX)
-    let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience)
-    let node: BackgroundNode
-    if let running {
-      try saved.requireSame(as: running)
-      let key = NodeRole(in: command.location)?.serverKey ?? ""
-      node = BackgroundNode(running: running, directory: directory, serverKey: key)
-    } else {
-      if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
-      if !hadDatabase, !waitsForCluster { record.recordCreation() }
-      let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
-      let awaitsDHT = command.listen.contains { $0.address == .dht }
-      do {
-        node = try saved.saving {
-          try saved.explainingErrors {
-            try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
-          }
-        }
-      } catch {
-        newStore?.remove(ifStillAt: createdLength)
-        throw error
-      }
-    }
-    close(lock)
+    let (command, node, isNew, wasRunning) = try launch(in: directory, &patience)
 
     var hasWaited = false
     var hasWarned = false
@@ -112,9 +62,63 @@ struct StartCommand: ParsableCommand {
       switch after {
       case nil: "waiting"
       case let after? where hasWaited || isNew && !after.isRecovering: after.isFounder ? "created" : "joined"
-      default: running == nil ? "resumed" : "running"
+      default: wasRunning ? "running" : "resumed"
       }
     try report(outcome, after, node, in: directory)
+  }
+
+  private typealias Launch = (command: RunCommand, node: BackgroundNode, isNew: Bool, wasRunning: Bool)
+
+  /// Sets the store up and starts its node, unless the node is running.
+  private func launch(in directory: String, _ patience: inout WaitDeadline) throws -> Launch {
+    let attempt = try StartAttempt(StoreLocation.parse(["--store", directory]), directory: directory)
+    // The attempt holds the lock until the node serves.
+    defer { withExtendedLifetime(attempt) {} }
+    do { return try launch(in: directory, attempt, &patience) } catch {
+      attempt.takeBack()
+      throw error
+    }
+  }
+
+  private func launch(in directory: String, _ attempt: StartAttempt, _ patience: inout WaitDeadline) throws -> Launch {
+    let record = NodeRecord(directory: directory)
+    let hadDatabase = try location.hasDatabase()
+    // An earlier start may have set the store up, and then failed.
+    let isNew = !hadDatabase || record.isCreation
+    let given = try OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? []))
+    let saved = try SavedOptions(record, given: given, dropped: dropped, hasDatabase: hadDatabase)
+    if let process = try runningNode(in: directory, hasDatabase: hadDatabase, &patience) {
+      try saved.requireSame(as: process)
+    } else {
+      try saved.requireReadableFiles()
+      try saved.requireAny()
+    }
+
+    // The node must not depend on the working directory, or keep its disk from being unmounted.
+    if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
+    guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
+    let runWords = ["--store", directory] + saved.all.words
+    let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
+    let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
+    if command.founding.isInvited { attempt.progress = .joining }
+    if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
+
+    if let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience) {
+      try saved.requireSame(as: running)
+      let key = NodeRole(in: command.location)?.serverKey ?? ""
+      return (command, BackgroundNode(running: running, directory: directory, serverKey: key), isNew, true)
+    }
+    if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
+    if !hadDatabase, !waitsForCluster { record.recordCreation() }
+    let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
+    let awaitsDHT = command.listen.contains { $0.address == .dht }
+    try attempt.willLaunch()
+    let node = try saved.saving {
+      try saved.explainingErrors {
+        try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
+      }
+    }
+    return (command, node, isNew, false)
   }
 
   /// The process of the store's node. One that is just starting or ending is given time for that.

@@ -32,8 +32,25 @@ final class FirstStartTrial: RPCService {
     if let failure { throw failure }
   }
 
+  func bind(udpPort port: UInt16) throws(ToolError) {
+    let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
+    defer { close(descriptor) }
+    var address = sockaddr_in()
+    address.sin_family = sa_family_t(AF_INET)
+    address.sin_port = port.bigEndian
+    let result = withUnsafePointer(to: address) { pointer in
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        Glibc.bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+      }
+    }
+    if result != 0 {
+      throw .system("cannot listen on UDP port \(port)", errno, hint: "--dht-port names another UDP port")
+    }
+  }
+
   func append(to path: String) throws(ToolError) {
-    guard !isInNewFolder(path) else { return }
+    // A path such as /dev/stderr leads elsewhere in the node's own process.
+    guard !isInNewFolder(path), !path.hasPrefix("/dev/"), !path.hasPrefix("/proc/") else { return }
     var status = stat()
     let exists = stat(path, &status) == 0
     if exists, status.st_mode & S_IFMT == S_IFDIR { throw .system("cannot write \(path)", EISDIR) }

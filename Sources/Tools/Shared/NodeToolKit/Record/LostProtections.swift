@@ -1,11 +1,12 @@
 import Autobase
+import Corestore
 package import JSON
 package import RegistryNode
 import ToolKit
 
 /// The protections that a running node has had, and now lacks. `status`, `doctor` and `/health` all take them from here.
 package struct LostProtections {
-  package struct Loss {
+  private struct Loss {
     /// The options of one name, as the node has had them.
     let options: OptionList
     let consequence: String
@@ -14,14 +15,7 @@ package struct LostProtections {
     /// How to start the responsible process again, with all protections that this process lacks.
     let restart: String
 
-    package var text: String { "the node runs without its \(options.text): \(consequence)" }
-
-    package var json: JSON {
-      [
-        "option": .string(options.names.joined()), "opensWrites": .bool(opensWrites), "text": .string(text),
-        "remedy": .string(QuotedCommands.own.completed(LostProtections.remedy(for: [self]))),
-      ]
-    }
+    var text: String { "the node runs without its \(options.text): \(consequence)" }
   }
 
   /// The running process that is responsible for some protections.
@@ -31,7 +25,9 @@ package struct LostProtections {
     let options: OptionList
   }
 
-  package private(set) var all: [Loss] = []
+  /// The store's folder as a word of a command. The commands name it themselves, since `/health` shows them, too.
+  private let store: String
+  private var all: [Loss] = []
 
   /// Why the protections cannot be compared; nil if their record can be read.
   private var failure: String?
@@ -39,45 +35,65 @@ package struct LostProtections {
   /// A sentence for each loss, or the reason why the losses are not known.
   package var texts: [String] { all.map(\.text) + [failure].compactMap(\.self) }
 
-  /// How to get all protections back, and how to drop them on purpose; nil if no protection is lost.
-  package var remedy: String? { all.isEmpty ? nil : Self.remedy(for: all) }
+  package var json: JSON {
+    .array(
+      all.map { loss in
+        [
+          "option": .string(loss.options.names.joined()), "opensWrites": .bool(loss.opensWrites),
+          "text": .string(loss.text), "remedy": .string(remedy(for: [loss])),
+        ]
+      })
+  }
 
-  /// The problem that fails the node's health, if the losses let more callers write.
+  /// How to get all protections back, and how to drop them on purpose; nil if no protection is lost.
+  package var remedy: String? { all.isEmpty ? nil : remedy(for: all) }
+
+  /// The problem that fails the node's health, if the losses let more callers write, or if nobody can tell.
   package var problems: [NodeWait] {
     let opening = all.filter(\.opensWrites)
-    guard let first = opening.first else { return [] }
+    guard let first = opening.first else { return failure.map { [NodeWait(.unprotected, $0).asSentence] } ?? [] }
     let options = opening.map(\.options.text).joined(separator: " ")
-    let text = "the node runs without its \(options): \(first.consequence); \(Self.remedy(for: opening))"
+    let text = "the node runs without its \(options): \(first.consequence); \(remedy(for: opening))"
     return [NodeWait(.unprotected, text).asSentence]
   }
 
   package init(of node: RegistryNode, directory: String) {
     let record = NodeRecord(directory: directory)
+    store = SafeText.word(Folder.absolute(directory))
     let expected: OptionList
     do { expected = try record.protections() } catch {
-      failure = "the node's protections are not known: \(error.message)"
+      failure = "the node's protections are not known: \(error.message); \(NodeRecord.damageRemedy)"
       return
     }
     guard !expected.options.isEmpty else { return }
+    // A node that cannot read its privacy lets no stranger in.
+    let isPrivate = (try? node.privacy().isPrivate) ?? true
     for process in Self.processes(record) {
+      // The stage for peers turns callers away from a private database, unless it knows their permissions.
+      let isDoor = process.stage == .peers && isPrivate
       let lost = expected.filter { option in
-        process.stage?.isResponsible(for: option.name) != false
-          && Protection(rawValue: option.name)?.isMissing(in: process.options) == true
+        guard let protection = Protection(rawValue: option.name) else { return false }
+        let isOwn = process.stage?.isResponsible(for: option.name) != false || isDoor && protection.namesWriters
+        return isOwn && protection.isMissing(in: process.options)
       }
-      all += lost.names.compactMap(Protection.init).map { protection in
-        let writers = protection.namesWriters ? Self.unnamedWriters(of: node, process.options) : nil
-        return Loss(
-          options: lost[protection.rawValue],
-          consequence: writers.map { "\($0) may now write" } ?? protection.consequence,
-          opensWrites: writers != nil, restart: Self.restart(process, with: lost, record))
+      for protection in lost.names.compactMap(Protection.init) {
+        let writers = protection.namesWriters && !isDoor ? Self.unnamedWriters(of: node, process.options) : nil
+        let otherwise =
+          isDoor && protection.namesWriters ? "the stage peers turns those callers away" : protection.consequence
+        let loss = Loss(
+          options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
+          opensWrites: writers != nil, restart: restart(process, with: lost, record))
+        all.append(loss)
       }
     }
   }
 
-  private static func remedy(for losses: [Loss]) -> String {
+  private func remedy(for losses: [Loss]) -> String {
     let restarts = Set(losses.map(\.restart)).sorted().joined(separator: ", and also ")
-    let names = losses.flatMap(\.options.names).map { "--forget \($0.dropFirst(2))" }.joined(separator: " ")
-    return "to get the protection back, \(restarts); to do without, run `registry-admin options \(names)`"
+    let names = Set(losses.flatMap(\.options.names)).sorted().map { "--forget \($0.dropFirst(2))" }.joined(
+      separator: " ")
+    return
+      "to get the protection back, \(restarts); to do without, run `registry-admin options --store \(store) \(names)`"
   }
 
   private static func processes(_ record: NodeRecord) -> [Process] {
@@ -101,7 +117,7 @@ package struct LostProtections {
   }
 
   /// Says how to start a process again with the options that it lacks.
-  private static func restart(_ process: Process, with lost: OptionList, _ record: NodeRecord) -> String {
+  private func restart(_ process: Process, with lost: OptionList, _ record: NodeRecord) -> String {
     // `--allow-write` excludes `--open-write`, and the other permissions would do little beside it.
     let isTooOpen =
       process.options.has("--open-write") && lost.names.contains { Protection(rawValue: $0)?.namesWriters == true }
@@ -109,17 +125,26 @@ package struct LostProtections {
       with: lost)
     let changes = (isTooOpen ? "--without open-write " : "") + lost.text
     if let stage = process.stage {
-      return "end process \(process.id), and run `\(stage.repeatingCommand + " " + changes)`"
+      return "end process \(process.id), and run `\(stage.repeatingCommand + " --store " + store + " " + changes)`"
     }
     if NodeLog(directory: record.directory).isOutput(of: process.id) {
-      return "stop the node, and run `registry-admin start \(changes)`"
+      return "stop the node, and run `registry-admin start --store \(store) \(changes)`"
     }
     // Saved options that cannot be read are no way back.
-    if let saved = try? record.saved(), lost.names.allSatisfy({ saved[$0] == lost[$0] }) {
-      return "restart the node as `registry-admin run --saved`"
+    if let saved = try? record.saved(), saved.hasEffect(of: wanted) {
+      return "restart the node as `registry-admin run --saved --store \(store)`"
     }
     // Readers of `/health` must not see a command of `--exec`, which may hold a secret.
     let shown = wanted.filter { !$0.isCommand }
-    return "restart the node as `registry-admin run \(shown.text)`" + (shown == wanted ? "" : " with its commands")
+    return "restart the node as `registry-admin run --store \(store) \(shown.text)`"
+      + (shown == wanted ? "" : " with its commands")
+  }
+}
+
+extension OptionList {
+  /// Whether a run with these options has all of the wanted ones, and is no more open.
+  fileprivate func hasEffect(of wanted: OptionList) -> Bool {
+    let hasAll = wanted.names.allSatisfy { $0 == "--json" || self[$0] == wanted[$0] }
+    return hasAll && options.filter(\.opensNode).allSatisfy(wanted.options.contains)
   }
 }

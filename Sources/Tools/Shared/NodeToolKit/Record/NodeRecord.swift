@@ -75,13 +75,31 @@ package struct NodeRecord: Sendable {
     return [Self.restoredMark, Self.createdMark].first { names == [$0] }
   }
 
+  /// Whether a file of the last run was written by this process.
+  private func isRecorded(_ process: Int32, stage: NodeStage?) -> Bool {
+    let header = Array("# \(Self.comment(process))\n".utf8)
+    return readStateFile(path(of: stage), limit: header.count) == header
+  }
+
+  /// Whether a stage is running and has begun to serve.
+  private var hasServingStage: Bool {
+    NodeStage.allCases.contains { stage in
+      stage.holder(directory: directory).map { isRecorded($0, stage: stage) } == true
+    }
+  }
+
+  /// The options with which to bring a stage back; nil if they are not recorded.
+  ///
+  /// Once all stages have ended, the next stages may be meant to run differently. So an option that opens the node is then left out.
+  package func optionsForRestart(of stage: NodeStage) throws(ToolError) -> OptionList? {
+    let isSameRun = hasServingStage
+    return try lastRun(of: stage)?.filter { isSameRun || !$0.opensNode }
+  }
+
   /// The options of a running process; nil if the process is no tool of ours, or cannot be seen from here.
   func options(ofProcess process: Int32, stage: NodeStage?) -> OptionList? {
-    let header = Array("# \(Self.comment(process))\n".utf8)
     // A file that cannot be read leaves the command line as the source.
-    if readStateFile(path(of: stage), limit: header.count) == header, let own = try? OptionList(file: path(of: stage)) {
-      return own
-    }
+    if isRecorded(process, stage: stage), let own = try? OptionList(file: path(of: stage)) { return own }
     // The process is still starting, has found the disk full, or is of an earlier release.
     let words = ProcessArguments.of(process)
     let tool = (stage?.command ?? "rpc-serve").prefix { $0 != " " }
@@ -96,46 +114,78 @@ package struct NodeRecord: Sendable {
   ///
   /// - Parameter stage: nil for a node in one process.
   package func recordRun(of stage: NodeStage?, _ reporter: Reporter) {
-    var options: OptionList?
-    do {
-      let own = try OptionList(commandLine: ProcessArguments.rest).filter { !Self.ofProcess.contains($0.name) }
-        .absolute.addingSettings(of: stage) { try Settings().value($0) }
-      options = own
-      // The protections come first: a store of an earlier release has them only in the file of its last run.
-      try changeProtections { Protection.expected(after: own, of: stage, before: $0) }
-      try own.write(to: path(of: stage), comment: Self.comment(getpid()))
-    } catch {
-      // Other options than these must not pass for those of the last run.
-      if (try? OptionList(file: path(of: stage))) != options { unlink(path(of: stage)) }
-      let cause = (error as? ToolError)?.message ?? "\(error)"
-      reporter.notice("the options of this run are not recorded: \(cause)", event: "last-run")
+    func attempt(_ step: () throws -> Void) -> Bool {
+      do { try step() } catch {
+        let cause = (error as? ToolError)?.message ?? "\(error)"
+        reporter.notice("the options of this run are not recorded: \(cause)", event: "last-run")
+        return false
+      }
+      return true
     }
-    if stage == nil { forgetStages() } else if mark != nil { unlink(path(of: nil)) }
+    var own = OptionList()
+    let isKnown = attempt {
+      own = try OptionList(commandLine: ProcessArguments.rest).filter { !Self.ofProcess.contains($0.name) }
+        .absolute.addingSettings(of: stage) { try Settings().value($0) }
+    }
+    whileLocked {
+      // The protections come first: a store of an earlier release has them only in the file of its last run.
+      if isKnown { _ = attempt { try changeProtections { Protection.expected(after: own, of: stage, before: $0) } } }
+      if stage != nil, !hasServingStage { closeEarlierStages() }
+      let isWritten = isKnown && attempt { try own.write(to: path(of: stage), comment: Self.comment(getpid())) }
+      // Other options than these must not pass for those of the last run.
+      if !isWritten, (try? OptionList(file: path(of: stage))) != own { unlink(path(of: stage)) }
+      if stage == nil { forgetStages() } else if mark != nil { unlink(path(of: nil)) }
+    }
+  }
+
+  /// Takes the options that open the node out of the records of stages that had all ended.
+  private func closeEarlierStages() {
+    for stage in NodeStage.allCases {
+      // A file that cannot be read starts no stage.
+      guard let old = try? lastRun(of: stage), old.options.contains(where: \.opensNode) else { continue }
+      do { try old.filter { !$0.opensNode }.write(to: path(of: stage), comment: Self.earlierComment) } catch {
+        unlink(path(of: stage))
+      }
+    }
+  }
+
+  private static let earlierComment = "The options of the last run."
+
+  /// Keeps stages that start at the same time from overwriting each other's protections.
+  private func whileLocked<Failure>(_ body: () throws(Failure) -> Void) throws(Failure) {
+    let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    defer { close(folder) }
+    // A suspended process that holds the lock must not keep a node from serving.
+    _ = (0..<1_000).first { _ in flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK || usleep(2_000) != 0 }
+    try body()
   }
 
   private func forgetStages() { for stage in NodeStage.allCases { unlink(path(of: stage)) } }
 
   // MARK: Protections
 
-  private var protectionsPath: String { directory + "/node.protections" }
+  private var protectionsPath: String { NodeStage.protectionsPath(in: directory) }
+
+  static let damageRemedy =
+    "correct that file, or delete it and compare the node's options with those that it should have"
 
   /// The protections that the node has had, and that nobody has dropped on purpose.
   package func protections() throws(ToolError) -> OptionList {
-    if let noted = try OptionList(file: protectionsPath) { return noted }
-    return Protection.expected(after: try lastRun() ?? OptionList(), of: nil, before: OptionList())
+    do {
+      if let noted = try OptionList(file: protectionsPath) { return noted }
+      return Protection.expected(after: try lastRun() ?? OptionList(), of: nil, before: OptionList())
+    } catch {
+      throw ToolError(error.status, error.message, hint: Self.damageRemedy)
+    }
   }
 
   /// Drops protections on purpose. A protection counts again once the node has run with it.
   package func forget(_ names: [String]) throws(ToolError) {
     guard try protections().names.contains(where: names.contains) else { return }
-    try changeProtections { $0.filter { !names.contains($0.name) } }
+    try whileLocked { () throws(ToolError) in try changeProtections { $0.filter { !names.contains($0.name) } } }
   }
 
   private func changeProtections(_ change: (OptionList) -> OptionList) throws(ToolError) {
-    // The stages of a node start at the same time. Where folders cannot be locked, the stages take their chance.
-    let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    defer { close(folder) }
-    _ = (0..<1_000).first { _ in flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK || usleep(2_000) != 0 }
     let old = try protections()
     let new = change(old)
     let isCurrent = new == old && (new.options.isEmpty || access(protectionsPath, F_OK) == 0)
@@ -175,12 +225,12 @@ package struct NodeRecord: Sendable {
       throw .system("cannot rename \(savedPath)", errno)
     }
     try changeProtections(Protection.forCopy)
-    if mark == nil, let last = try lastRun() { record(last) }
+    if mark == nil, let last = try lastRun() { record(Protection.forCopy(last)) }
     forgetStages()
   }
 
   private func record(_ options: OptionList) {
     // Without this file, the next start only lacks a remark.
-    try? options.write(to: path(of: nil), comment: "The options of the last run.")
+    try? options.write(to: path(of: nil), comment: Self.earlierComment)
   }
 }

@@ -16,12 +16,16 @@ package struct OptionList: Equatable {
 
     /// The option as it is typed in a shell.
     package var description: String {
-      let placeholder = OptionList.ofFiles.contains(name) ? " PATH" : ""
+      let placeholder = OptionList.ofFiles.contains(name) ? " <path>" : ""
       return name + (value.map { " " + SafeText.word($0) } ?? placeholder)
     }
 
     /// Whether the value holds a shell command, which may have a secret in it.
     package var isCommand: Bool { ["--exec", "--exec-lines", "--apply"].contains(name) }
+    /// Whether the option lets callers do what they otherwise cannot.
+    var opensNode: Bool {
+      ["--open-write", "--exec", "--exec-lines"].contains(name) || name == "--http-read" && value == "anyone"
+    }
     /// Whether the option has done its work once the store has a database. An invitation is a secret, too.
     package var actsOnStore: Bool {
       ["--join", "--join-file", "--base", "--schema", "--private", "--system"].contains(name)
@@ -48,8 +52,8 @@ package struct OptionList: Equatable {
 
   package init() {}
 
-  /// A list of one option without a value.
-  init(name: String) { append(name, nil) }
+  /// A list of one option.
+  init(name: String, value: String? = nil) { append(name, value) }
 
   /// The options of a command line, which may begin with the names of a tool and of its command.
   package init(commandLine: [String]) throws(ToolError) {

@@ -41,7 +41,7 @@ package enum Protection: String, CaseIterable {
   private func holds(in options: OptionList) -> Bool {
     let given = options[rawValue].options
     switch self {
-    case .tokenForReading: return given.last?.value == "token"
+    case .tokenForReading: return given.last?.value == "token" || Self.asksForTokenByDefault(options)
     case .trash:
       let time = given.last?.value.flatMap { DurationArgument(argument: $0) }
       return (time?.milliseconds ?? 0) > Self.standardTrashTime
@@ -52,8 +52,7 @@ package enum Protection: String, CaseIterable {
   /// Whether a node with these options lacks the protection, and has a use for it.
   func isMissing(in options: OptionList) -> Bool {
     switch self {
-    case .tokens: options.has("--http") && !holds(in: options)
-    case .tokenForReading: options.has("--http") && !holds(in: options) && !Self.asksForTokenByDefault(options)
+    case .tokens, .tokenForReading: options.has("--http") && !holds(in: options)
     case .backupOfSecrets: options.has("--backup") && !holds(in: options)
     // Whoever names a shorter time means it.
     case .trash: !options.has(rawValue)
@@ -62,7 +61,10 @@ package enum Protection: String, CaseIterable {
   }
 
   private static func asksForTokenByDefault(_ options: OptionList) -> Bool {
-    let address = options["--http"].options.last?.value.flatMap { TransportAddress($0) }
+    let text = options["--http"].options.last?.value
+    let address = text.flatMap {
+      TransportAddress($0.hasPrefix("http://") ? String($0.dropFirst(7).prefix { $0 != "/" }) : $0)
+    }
     return !options.has("--http-read") && (options.has("--http-url") || address?.isLocal == false)
   }
 
@@ -73,10 +75,12 @@ package enum Protection: String, CaseIterable {
     var expected = before
     for protection in allCases where stage?.isResponsible(for: protection.rawValue) != false {
       let name = protection.rawValue
-      let isWaived = protection.namesWriters && options.has("--open-write")
-      if protection.holds(in: options), !isWaived {
-        if expected[name] != options[name] { expected = expected.updated(with: options[name]) }
-      } else if options.has(name), !protection.isMissing(in: options) {
+      if protection.holds(in: options) {
+        // Beside `--open-write`, a permission keeps nobody from writing.
+        if protection.namesWriters, options.has("--open-write") { continue }
+        let given = protection == .tokenForReading ? OptionList(name: name, value: "token") : options[name]
+        if expected[name] != given { expected = expected.updated(with: given) }
+      } else if protection == .trash, options.has(name) {
         expected = expected.filter { $0.name != name }
       }
     }
