@@ -43,7 +43,9 @@ extension RestoreCommand {
     let restored = try restoration.run(reader, of: snapshot?.repository, to: path, verdict: inspector.judge) {
       try Restored($0, options)
     }
-    if !isDryRun, restored != nil { NodeRecord(directory: path).recordRestore(of: reader.manifest.nodeOptions) }
+    if !isDryRun, restored != nil {
+      NodeRecord(directory: path).recordRestore(of: reader.manifest.nodeOptions, isSameNode: resurrect)
+    }
     try report(reader.manifest, snapshot?.number, path, restored)
     if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {

@@ -47,13 +47,13 @@ struct FoundingOptions: ParsableArguments {
 
   /// - Parameter existing: opens the node of the store, if there is one. The file of an invitation that it has used may
   ///   be gone.
-  func invitation(existing: () -> RegistryNode?) throws(ToolError) -> Invitation? {
+  func invitation(existing: () throws -> RegistryNode?) throws -> Invitation? {
     var token = join
     if let joinFile {
-      if joinFile != "-", access(joinFile, F_OK) != 0, case let code = errno, let node = existing() {
+      if joinFile != "-", access(joinFile, F_OK) != 0, case let code = errno, let node = try existing() {
         if (try? node.joined()) != nil { return nil }
         if node.base.info.members > 0 {
-          throw .system("cannot open \(joinFile)", code, hint: Invitation.needlessHint(joinOption))
+          throw ToolError.system("cannot open \(joinFile)", code, hint: Invitation.needlessHint(joinOption))
         }
       }
       var reader = try RecordReader(path: joinFile, framing: .text)

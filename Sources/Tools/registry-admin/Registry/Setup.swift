@@ -24,7 +24,7 @@ struct Setup {
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
-    let invitation = try founding.invitation { try? RegistryNode(location.open(isReadOnly: true)) }
+    let invitation = try founding.invitation { try unlessAbsent { try RegistryNode(location.open(isReadOnly: true)) } }
     var bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(

@@ -82,7 +82,8 @@ package struct LostProtections {
           isDoor && protection.namesWriters ? "the stage peers turns those callers away" : protection.consequence
         let loss = Loss(
           options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
-          opensWrites: writers != nil, restart: restart(process, with: lost, record))
+          opensWrites: writers != nil && !record.hasOnlyRestoredPermissions,
+          restart: restart(process, with: lost, record))
         all.append(loss)
       }
     }

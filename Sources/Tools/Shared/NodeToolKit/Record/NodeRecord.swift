@@ -17,7 +17,8 @@ package import ToolKit
 package struct NodeRecord: Sendable {
   package let directory: String
 
-  /// The only option of the last run in a store whose backup had no options.
+  /// As the only option of the last run, this says that the store's backup had no options. Among the protections, it says that
+  /// the permissions are those of another node, which made the backup.
   static let restoredMark = "--restored"
   /// The only option of the last run in a store that `start` has set up, and whose node has not served yet.
   static let createdMark = "--created"
@@ -166,11 +167,23 @@ package struct NodeRecord: Sendable {
 
   private var protectionsPath: String { NodeStage.protectionsPath(in: directory) }
 
+  private static let protectionsComment = "The protections that the node has had."
   static let damageRemedy =
     "correct that file, or delete it and compare the node's options with those that it should have"
 
   /// The protections that the node has had, and that nobody has dropped on purpose.
   package func protections() throws(ToolError) -> OptionList {
+    try markedProtections().filter { $0.name != Self.restoredMark }
+  }
+
+  /// Whether the store was restored as a new node, which has yet to run with a permission. Such a node, as in a drill, has never
+  /// kept a caller from writing.
+  var hasOnlyRestoredPermissions: Bool {
+    // The caller has read the protections before, and reports a failure.
+    (try? markedProtections())?.has(Self.restoredMark) == true
+  }
+
+  private func markedProtections() throws(ToolError) -> OptionList {
     do {
       if let noted = try OptionList(file: protectionsPath) { return noted }
       return Protection.expected(after: try lastRun() ?? OptionList(), of: nil, before: OptionList())
@@ -186,11 +199,11 @@ package struct NodeRecord: Sendable {
   }
 
   private func changeProtections(_ change: (OptionList) -> OptionList) throws(ToolError) {
-    let old = try protections()
+    let old = try markedProtections()
     let new = change(old)
     let isCurrent = new == old && (new.options.isEmpty || access(protectionsPath, F_OK) == 0)
     guard !isCurrent else { return }
-    try new.write(to: protectionsPath, comment: "The protections that the node has had.")
+    try new.write(to: protectionsPath, comment: Self.protectionsComment)
   }
 
   // MARK: New stores and copies
@@ -213,10 +226,17 @@ package struct NodeRecord: Sendable {
 
   /// Lets a restored store expect the protections of the node that made the backup. The store gets none of that node's options.
   ///
-  /// - Parameter options: those in the backup; nil if it has none.
-  package func recordRestore(of options: OptionList?) {
+  /// - Parameters:
+  ///   - options: those in the backup; nil if it has none.
+  ///   - isSameNode: whether the store takes the place of the old node, with its keys.
+  package func recordRestore(of options: OptionList?, isSameNode: Bool) {
     guard let options else { return record(OptionList(name: Self.restoredMark)) }
-    record(Protection.forCopy(Protection.expected(after: options, of: nil, before: OptionList())))
+    let protections = Protection.forCopy(Protection.expected(after: options, of: nil, before: OptionList()))
+    record(protections)
+    guard !isSameNode else { return }
+    // Without this file, the protections follow from those of the last run, as for the same node.
+    try? protections.updated(with: OptionList(name: Self.restoredMark))
+      .write(to: protectionsPath, comment: Self.protectionsComment)
   }
 
   /// Keeps an adopted copy from starting with the addresses, the backup folder and the audit log of its original.

@@ -78,6 +78,7 @@ package enum Protection: String, CaseIterable {
       if protection.holds(in: options) {
         // Beside `--open-write`, a permission keeps nobody from writing.
         if protection.namesWriters, options.has("--open-write") { continue }
+        if protection.namesWriters { expected = expected.filter { $0.name != NodeRecord.restoredMark } }
         let given = protection == .tokenForReading ? OptionList(name: name, value: "token") : options[name]
         if expected[name] != given { expected = expected.updated(with: given) }
       } else if protection == .trash, options.has(name) {
