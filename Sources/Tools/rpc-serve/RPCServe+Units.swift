@@ -4,8 +4,7 @@ import ToolKit
 extension RPCServe {
   /// Warns of numbers whose unit was probably forgotten.
   ///
-  /// `--check` does not call this function: `registry-admin run` and `start` make that check before they start the server,
-  /// and would show each warning twice.
+  /// The check before a start does not call this function, since `registry-admin run` and `start` would show each warning twice.
   func warnOfMissingUnits(_ reporter: Reporter) {
     let doubts = [
       trashTime?.doubt(asAgeOf: "--trash"),

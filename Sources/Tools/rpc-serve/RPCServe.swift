@@ -161,7 +161,8 @@ struct RPCServe: ToolCommand {
     try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
     let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
     let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
-    if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : () }
+    let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
+    if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : warnOfMissingUnits(reporter) }
     for address in addresses { try address.checkPlace() }
     var configuration = try node.configuration(stage: callsOnly ? .calls : nil, tokenFile: http.tokenFile)
     voting.apply(to: &configuration.driver)
@@ -185,7 +186,6 @@ struct RPCServe: ToolCommand {
     if let asked = http.connectionCount, connectionCount < asked {
       Messages.warning("the limit of open files allows only \(connectionCount) HTTP connections; `ulimit -n` raises it")
     }
-    let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
     var daemon = try Daemon(reporter)
     warnOfMissingUnits(reporter)
     let path = keyFile == nil ? try location.resolve().path : nil
@@ -197,7 +197,6 @@ struct RPCServe: ToolCommand {
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
     let book = CallRecorder(
       host, try writeLog.map { try WriteLog($0, store: path, rights, reporter) }, counts: web != nil)
-    if let path, writeLog == nil { WriteLog.decline(in: path) }
     defer { book.log?.tend() }
     let service = CommandService(
       try handlers(reporter), rights: rights, book: book, timeout: .milliseconds(timeout.milliseconds))
@@ -214,6 +213,7 @@ struct RPCServe: ToolCommand {
       }
     }
     try daemon.run(host, extra: service, keyPair: keyPair, configuration) {
+      if let path, writeLog == nil { WriteLog.decline(in: path) }
       if let path, !callsOnly { NodeLog(directory: path).rotateInBackground() }
       readiness.announce()
     }

@@ -16,6 +16,7 @@ extension BackupCommand {
   func run() throws {
     if discontinues {
       try Backup.discontinue(location.openNode(isReadOnly: true), directory: location.resolve().path)
+      try NodeRecord(directory: location.resolve().path).forget([Protection.backup, .backupOfSecrets].map(\.rawValue))
       return Messages.note("no more snapshots are expected, until a node with --backup makes one")
     }
     if isStandardOutput, hasSecrets {

@@ -4,22 +4,16 @@ import Glibc
 import Hypercore
 import NodeToolKit
 import RegistryNode
+import StoreToolKit
 import ToolKit
 
 /// One `start` on a store. It keeps other starts waiting, and if it fails, it takes back a store that it has created.
 final class StartAttempt {
-  /// How far the start has come, which decides whether a new store can still be removed.
-  enum Progress {
-    /// No other process knows of the store.
-    case unused
-    /// The node may have run. The number is the length of its log before that, if the node has created its database.
-    case launched(founderLength: UInt64?)
-    /// Members of a cluster may know the node's keys.
-    case joining
-  }
+  /// Whether the node uses an invitation. Members of a cluster may then know its keys, so its store must stay.
+  var isJoining = false
 
-  var progress = Progress.unused
-
+  /// The length of the node's log before the node was launched, if this attempt has created the database.
+  private var lengthAtLaunch: UInt64?
   private let location: StoreLocation
   private let directory: String
   private let lock: Int32
@@ -36,7 +30,7 @@ final class StartAttempt {
   /// Waits until no other start works on the store. So of two starts at once, the second finds the node of the first.
   ///
   /// - Parameter directory: the absolute path of the store.
-  init(_ location: StoreLocation, directory: String) throws {
+  init(_ location: StoreLocation, directory: String, _ patience: inout WaitDeadline) throws {
     self.location = location
     self.directory = directory
     let log = NodeLog(directory: directory)
@@ -52,7 +46,13 @@ final class StartAttempt {
         for folder in missing { rmdir(folder) }
         throw error
       }
-      flock(descriptor, LOCK_EX)
+      while flock(descriptor, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
+        guard patience.wait() else {
+          close(descriptor)
+          throw ToolError(
+            .temporary, "another start is still waiting for the node of \(directory)", hint: "its log is \(log.path)")
+        }
+      }
       var status = stat()
       guard fstat(descriptor, &status) != 0 || status.st_nlink > 0 else {
         // The start before this one has failed, and has removed the file.
@@ -70,8 +70,8 @@ final class StartAttempt {
 
   /// Notes that the node is about to run.
   func willLaunch() throws {
-    guard case .unused = progress, isNewStore else { return }
-    progress = .launched(founderLength: try founderLength())
+    guard isNewStore else { return }
+    lengthAtLaunch = try location.readDatabase { try RegistryNode($0).base.local?.length } ?? nil
   }
 
   /// Removes what this attempt has created, unless somebody else may have used it.
@@ -85,25 +85,22 @@ final class StartAttempt {
     let paths = own.map { directory + "/" + $0 }
     for path in paths.filter({ $0 != log }) + paths.filter({ $0 == log }) { Folder.remove(path) }
     for folder in newFolders { rmdir(folder) }
+    if own.contains("store.db") { Messages.note("removed the new, unused store in \(directory)") }
   }
 
   private var isNewStore: Bool { !oldNames.contains { $0 == "secrets" || $0.hasPrefix("store.db") } }
 
+  /// Whether the store holds nothing, or only a database that this attempt has created and that nobody has written to.
   private var isUnused: Bool {
+    guard access(directory + "/store.db", F_OK) == 0 else { return true }
     // A store that cannot be read stays.
-    switch progress {
-    case .unused: true
-    case .launched(nil): (try? location.hasDatabase()) == false
-    case .launched(let length?): (try? founderLength()) == length
-    case .joining: access(directory + "/store.db", F_OK) != 0
+    guard !isJoining, let store = try? location.open(isReadOnly: true) else { return false }
+    let isUnused = try? store.read {
+      guard try RegistryNode.baseKey(in: store) != nil else { return try store.cores().isEmpty }
+      let node = try RegistryNode(store)
+      let isUnchanged = node.localKey == node.base.key && node.base.local?.length == lengthAtLaunch
+      return try isUnchanged && !node.hasOtherLogs()
     }
-  }
-
-  private func founderLength() throws -> UInt64? {
-    let length: UInt64?? = try location.readDatabase { store in
-      let base = try RegistryNode(store).base
-      return base.local?.key == base.key ? base.local?.length : nil
-    }
-    return length ?? nil
+    return isUnused == true
   }
 }

@@ -71,7 +71,7 @@ struct StartCommand: ParsableCommand {
 
   /// Sets the store up and starts its node, unless the node is running.
   private func launch(in directory: String, _ patience: inout WaitDeadline) throws -> Launch {
-    let attempt = try StartAttempt(StoreLocation.parse(["--store", directory]), directory: directory)
+    let attempt = try StartAttempt(StoreLocation.parse(["--store", directory]), directory: directory, &patience)
     // The attempt holds the lock until the node serves.
     defer { withExtendedLifetime(attempt) {} }
     do { return try launch(in: directory, attempt, &patience) } catch {
@@ -100,7 +100,7 @@ struct StartCommand: ParsableCommand {
     let runWords = ["--store", directory] + saved.all.words
     let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
     let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
-    if command.founding.isInvited { attempt.progress = .joining }
+    attempt.isJoining = command.founding.isInvited
     if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
 
     if let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience) {
@@ -146,8 +146,9 @@ struct StartCommand: ParsableCommand {
     }
     // The usual advice, add-writer, is not for an invited node.
     return (onlyForPrograms ? programWaits : report.status.waits).map { wait in
-      "waits for "
-        + (wait.knownReason == .membership ? "a majority of the indexers to add it" : report.nodes.beside(wait.text))
+      guard wait.knownReason == .membership else { return "waits for " + report.nodes.beside(wait.text) }
+      let isCutOff = wait.text.firstRange(of: NodeWait.newClusterAdvice) != nil
+      return "waits for a majority of the indexers to add it" + (isCutOff ? "; " + NodeWait.newClusterAdvice : "")
     }
   }
 

@@ -16,7 +16,7 @@ struct MisdirectedCalls {
   static let wait = NodeWait(
     .wrongDatabase,
     "an operator: its database has no other member and was never written to, but others keep calling its address for "
-      + "another server key. If this machine was a member of their database, stop the node, empty its store, and start "
+      + "another server key. If this machine was a member of their database, stop the node, move its store aside, and start "
       + "it with --no-create and --join with a token of `registry-admin invite` from a member; otherwise correct the "
       + "callers")
 

@@ -36,6 +36,7 @@ extension NodeRecord {
     }
     let present = given.absolute
     guard saved?.names.contains(where: { saved?[$0] != present[$0] }) == true else { return nil }
-    return "the saved options are unused: `registry-admin options` shows them, and --saved uses them"
+    return "the saved options are unused: `registry-admin options --store \(SafeText.word(directory))` shows them, "
+      + "and --saved uses them"
   }
 }
