@@ -32,6 +32,7 @@ package struct ConflictMark: Hashable, Sendable {
     /// The state that the write's own node had seen cannot be computed.
     case unknownAtItsNode
     /// The refused write sets fields without a condition, and writes that it had not seen have changed those fields.
+    /// Or the refused write patches a record that such a write has created.
     case overwritesUnseenWork
     /// The lost write and the winner are about two different records that got the same key.
     case secondCreation

@@ -51,8 +51,10 @@ struct ConflictsCommand: ParsableCommand {
     var (gaps, counts) = (ConflictGaps(since: since), ConflictCounts())
     var choice = ConflictChoice(ids)
     var open: [ConflictMark] = []
+    var known: [ConflictMark] = []
     while let finding = try finder.next() {
       gaps.add(finding.gap)
+      if requests { known += finding.marks }
       for mark in finding.marks.filter(selection.includes) {
         guard let conflict = try finder.conflict(at: mark) else {
           gaps.add(0...mark.position.viewLength)
@@ -70,7 +72,7 @@ struct ConflictsCommand: ParsableCommand {
     }
     gaps.add(finder.remainingGap)
     if requests {
-      var repairs = try RepairRequests(for: open, finder, untrackedLength: input.untrackedLength)
+      var repairs = try RepairRequests(for: open, among: known, finder, untrackedLength: input.untrackedLength)
       try RepairReport.write(&repairs, to: output)
       for position in repairs.missing { gaps.add(0...position.viewLength) }
     } else if !dismissals, !options.json, counts != ConflictCounts() {

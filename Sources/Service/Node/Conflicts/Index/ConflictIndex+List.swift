@@ -62,7 +62,9 @@ extension ConflictIndex {
   package func requests(in order: StoredSignedOrder, _ selection: ConflictSelection, limit: Int) throws -> JSON {
     var (index, finder, gaps) = try caughtUp(with: order, since: selection.since)
     var repairs = try RepairRequests(
-      for: index.open.values.filter(selection.includes), finder, untrackedLength: index.untrackedLength)
+      for: index.open.values.filter(selection.includes),
+      among: Array(index.open.values) + index.marks.values.flatMap(\.self), finder,
+      untrackedLength: index.untrackedLength)
     var (requests, left, spared) = ([JSON](), [JSON](), [JSON]())
     var inDoubt: [JSON] = []
     var size = 0

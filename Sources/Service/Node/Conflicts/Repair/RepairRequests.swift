@@ -18,17 +18,23 @@ package struct RepairRequests {
   /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
   private var expected: [[UInt8]: Value?] = [:]
   private let later: LaterWrites
+  private let related: RelatedConflicts
 
   private var view: DatabaseView { finder.cache.order.view }
 
   /// - Parameters:
   ///   - marks: those of open conflicts, in any order.
+  ///   - known: the marks of the other conflicts from the same positions on, whatever their kind and state.
   ///   - untrackedLength: see ``ConflictIndex/untrackedLength``.
-  package init(for marks: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64 = 0) throws {
+  package init(
+    for marks: [ConflictMark], among known: [ConflictMark], _ finder: ConflictFinder, untrackedLength: UInt64
+  ) throws {
     self.finder = finder
     self.untrackedLength = untrackedLength
     let sorted = marks.sorted { $0.rank < $1.rank }
-    later = try LaterWrites(after: sorted, finder)
+    let related = try RelatedConflicts(known, around: marks, finder)
+    self.related = related
+    later = try LaterWrites(after: related.withCompanions(sorted), among: known, finder)
     // A winner may have lost in turn. Its repair comes first, since an earlier repair expects the values of that winner.
     let replaced = sorted.filter { $0.kind == .replaced }.sorted { first, second in
       (first.place, first.winner?.number ?? 0) > (second.place, second.winner?.number ?? 0)
@@ -55,19 +61,20 @@ package struct RepairRequests {
   private mutating func advise(on conflict: Conflict) throws -> RepairAdvice {
     do {
       let evidence = try later.untracked.evidence(about: conflict)
-      if evidence == .strong { throw Reason.earlierRelease }
+      // An ordinary sale can look the same, so only a node that has run an earlier release withholds the request.
+      if evidence == .strong, untrackedLength > 0 { throw Reason.earlierRelease }
       switch conflict.cause {
       case .replaced(let record, let loser, let winner):
         try requireRepairable(conflict, [Change(.delete, record.collection, record.key)])
         let (request, spared) = try restore(loser, over: winner, in: record, conflict.mark)
-        return .request(request, without: spared, isInDoubt: evidence == .weak)
+        return .request(request, without: spared, isInDoubt: evidence != .none)
       case .refused(let outcome):
         guard let changes = conflict.write.changes else { return .left(.notAboutRecords) }
         try requireRepairable(conflict, changes)
         if later.unaware.overwritten.contains(conflict.mark.id) { return .left(.laterWork) }
         let id = try outcome.kind == .ignored ? unusedID(of: conflict) : nil
         let request = try Resolution.repair(of: conflict.mark.id, by: resend(changes, conflict.mark), usingUp: id)
-        return .request(request, without: [], isInDoubt: evidence == .weak)
+        return .request(request, without: [], isInDoubt: evidence != .none)
       }
     } catch let reason as Reason {
       return .left(reason)
@@ -113,8 +120,17 @@ package struct RepairRequests {
       return (try restoreWhole(loser, over: winner, in: record, present, mark), [])
     }
     if later.work.hasReusedKey(record.target, after: mark.deciding) { throw Reason.laterWork }
-    let paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
-    if paths.isEmpty, !mark.superseded.isEmpty { throw Reason.superseded }
+    var paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
+    var isPromised = false
+    // The result of a later lost call contains this write. If that result stays lost, a sum comes back by itself.
+    for path in RecordEffect.overlap(loser.changed, winner.overwritten) where Set(mark.superseded).covers(path) {
+      switch try related.successor(of: mark, at: path, present: collection.storedJSON(present)) {
+      case .returns, .unknown: isPromised = true
+      case .staysLost:
+        if loser.change?.summedFields.contains(where: { path == [ExactText($0)] }) == true { paths.append(path) }
+      }
+    }
+    if paths.isEmpty, !mark.superseded.isEmpty { throw isPromised ? Reason.superseded : .laterWork }
     let baseline: JSON? = isWinnerLater ? .none : .some(winner.after)
     let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
     expected[record.target] = .some(.some(repair.result))
@@ -190,6 +206,7 @@ package struct RepairRequests {
       }
       let target = try change.target()
       let present: Value? = try expected[target] ?? view.get(change.collection, change.value)
+      if change.kind == .patch, try hasLostItsRecord(change, mark, present: present) { throw Reason.laterWork }
       try spareVersions(from: change, over: present)
       // A patch of a missing record is refused in any case.
       if !change.blindPaths.isEmpty, change.kind != .patch || present != .none {
@@ -201,14 +218,23 @@ package struct RepairRequests {
     return changes
   }
 
+  /// Whether later work has deleted the record that a refused patch was meant for, or has given its key to another record.
+  private func hasLostItsRecord(_ patch: Change, _ mark: ConflictMark, present: Value?) throws -> Bool {
+    let target = try patch.target()
+    guard later.work.hasCreatedOrDeleted(target, after: mark.deciding) else { return false }
+    if try present == .none || record(of: patch, at: mark) == .none { return true }
+    return later.work.hasReusedKey(target, after: mark.deciding)
+  }
+
   /// The record of a change, as it was after the order had decided a conflict.
   private func record(of change: Change, at mark: ConflictMark) throws -> Value? {
     try view.signed(mark.position.viewLength).get(change.collection, change.value)
   }
 
-  /// Whether later work has changed parts of a record, and they still differ.
+  /// Whether later work has changed parts of a record, and they still differ or may differ again after a repair.
   private func hasChanged(_ paths: [FieldPath], of change: Change, since mark: ConflictMark) throws -> Bool {
     guard try later.work.hasChanged(paths, of: change.target(), after: mark.deciding) else { return false }
+    if try related.awaitsRepair(change.target(), after: mark) { return true }
     let then = try change.collection.storedJSON(record(of: change, at: mark))
     let now = try change.collection.storedJSON(view.get(change.collection, change.value))
     return paths.contains { then.member(at: $0) != now.member(at: $0) }

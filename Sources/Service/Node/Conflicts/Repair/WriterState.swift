@@ -3,6 +3,7 @@ import ByteCoding
 import Database
 import Hyperbee
 import HypercoreCrypto
+import JSON
 
 /// The database as one writer saw it while that writer missed the writes of others.
 ///
@@ -24,6 +25,8 @@ final class WriterState {
   /// For each record, the places of missed steps whose changes are not in `missedPaths` yet.
   private var missedPlaces: [[UInt8]: [UInt64]] = [:]
   private var missedPaths: [[UInt8]: Set<FieldPath>] = [:]
+  /// The records in `missedPaths` that a missed write has created.
+  private var missedCreations: Set<[UInt8]> = []
 
   /// - Parameter start: a state all of whose writes the writer had seen.
   init(from start: OrderState, _ cache: StepCache) {
@@ -60,8 +63,12 @@ final class WriterState {
       guard isExact else { return .unknownAtItsNode }
       guard try write.outcome(blocks, nil, view).kind == .applied else { return .refusedAtItsNode }
     }
-    for change in write.changes ?? [] where !change.blindPaths.isEmpty {
-      let missed = try Array(missedChanges(of: change.target()))
+    for change in write.changes ?? [] where change.kind == .patch || !change.blindPaths.isEmpty {
+      // Members ignore a change whose key cannot be written.
+      guard let target = try? change.target() else { continue }
+      let missed = try Array(missedChanges(of: target))
+      // The key now belongs to another record than the one that the writer had patched.
+      if change.kind == .patch, missedCreations.contains(target) { return .overwritesUnseenWork }
       if !RecordEffect.overlap(change.blindPaths, missed).isEmpty { return .overwritesUnseenWork }
     }
     return .lost
@@ -125,6 +132,7 @@ final class WriterState {
       let writes = try cache.writes(after: place)
       for effect in try writes.recordNumbers[target].map(writes.effects) ?? [] {
         missedPaths[target, default: []].formUnion(effect.changed)
+        if effect.before.isNull, !effect.after.isNull { missedCreations.insert(target) }
       }
     }
     return missedPaths[target] ?? []

@@ -65,6 +65,10 @@ struct LaterWork {
     return !RecordEffect.overlap(paths, Array(changed.keys)).isEmpty
   }
 
+  func hasCreatedOrDeleted(_ target: [UInt8], after write: Write) -> Bool {
+    histories[target]?.changes[[]].map { $0 > write } ?? false
+  }
+
   func hasDeleted(_ target: [UInt8], after write: Write) -> Bool {
     histories[target]?.deletion.map { $0.write > write } ?? false
   }

@@ -14,8 +14,12 @@ struct LaterWrites {
   private(set) var untracked = UntrackedRepairs()
   /// The place after the last part of the order that is not stored. Nothing is certain about a conflict before that place.
   private(set) var completeFrom: UInt64 = 0
+  /// The verdicts on refused writes.
+  private var verdicts: [ConflictMark.Write: ConflictMark.Verdict] = [:]
 
-  init(after marks: [ConflictMark], _ finder: ConflictFinder) throws {
+  /// - Parameter known: the marks of other conflicts, which may be those of later writes.
+  init(after marks: [ConflictMark], among known: [ConflictMark], _ finder: ConflictFinder) throws {
+    for mark in known where mark.kind == .refused { verdicts[mark.loser] = mark.verdict }
     var start: UInt64?
     for mark in marks {
       guard let conflict = try finder.conflict(at: mark) else { continue }
@@ -56,8 +60,16 @@ struct LaterWrites {
     try untracked.take(writes, seeing: clock, in: cache.order.view)
     guard !step.before.heads.allSatisfy(clock.includes) else { return }
     for (number, write) in writes.writes.enumerated().dropFirst(writes.ignoredCount) where unaware.concerns(write) {
-      // A later write that was refused, too, comes back after the earlier write, and so builds on it.
-      if try writes.outcome(of: number).kind != .refused { unaware.take(write, seeing: clock) }
+      guard try writes.outcome(of: number).kind == .refused else {
+        try unaware.take(write, seeing: clock)
+        continue
+      }
+      switch verdicts[ConflictMark.Write(writes, number)] {
+      case .lost: try unaware.take(write, seeing: clock, hasRequest: true)
+      case .overwritesUnseenWork, .unknownAtItsNode, .secondCreation: try unaware.take(write, seeing: clock)
+      // The write has held nowhere, or is a repair.
+      case .refusedAtItsNode, nil: break
+      }
     }
   }
 
@@ -71,7 +83,7 @@ struct LaterWrites {
       while let message = try ifStored({ try order.message(entry) }) {
         for write in LoggedWrite.all(in: [(entry, message.value)], definition) where unaware.concerns(write) {
           guard let clock = try ifStored({ try seen.clock(of: entry, after: state) }) else { continue }
-          unaware.take(write, seeing: clock)
+          try unaware.take(write, seeing: clock)
         }
         entry = Checkout(key: writer, length: entry.length + 1)
       }

@@ -1,6 +1,8 @@
 import ByteCoding
 import Database
+import Definitions
 import HypercoreCrypto
+import JSON
 
 /// Finds the refused writes that their own site has overwritten, before the site could know of the refusal.
 ///
@@ -12,6 +14,8 @@ struct UnawareWrites {
     let entry: Checkout
     /// See ``Conflict/heads``.
     let heads: [Checkout]
+    /// The records that the write sets without a sum. Its repair can leave those as its site had them.
+    let setTargets: Set<[UInt8]>
 
     func isSeenAsHeld(by write: LoggedWrite, seeing clock: VectorClock) -> Bool {
       // All entries of an atomic batch have one clock.
@@ -27,7 +31,8 @@ struct UnawareWrites {
 
   mutating func watch(_ conflict: Conflict) throws {
     guard case .refused(let outcome) = conflict.cause, outcome.kind == .refused else { return }
-    let refused = Refused(id: conflict.mark.id, entry: conflict.write.node, heads: conflict.heads)
+    let set = try (conflict.write.changes ?? []).filter(\.summedFields.isEmpty).map { try $0.target() }
+    let refused = Refused(id: conflict.mark.id, entry: conflict.write.node, heads: conflict.heads, setTargets: Set(set))
     for change in conflict.write.changes ?? [] {
       let paths = change.blindPaths + change.summedFields.map { [ExactText($0)] }
       try waiting[change.target(), default: [:]][paths, default: []].append(refused)
@@ -36,17 +41,41 @@ struct UnawareWrites {
 
   func concerns(_ write: LoggedWrite) -> Bool { !waiting.isEmpty && write.targets.contains { waiting[$0] != nil } }
 
-  mutating func take(_ write: LoggedWrite, seeing clock: VectorClock) {
+  /// - Parameter hasRequest: whether the write was refused, too, and gets a request. Such a write comes back after the earlier
+  ///   write and builds on it, unless it is a compare-and-swap of a record that the earlier repair does not restore.
+  mutating func take(_ write: LoggedWrite, seeing clock: VectorClock, hasRequest: Bool = false) throws {
+    // Members ignore a change whose key cannot be written.
+    let swapped = try (write.changes ?? []).filter { try $0.isSwap() }.compactMap { try? $0.target() }
+    if hasRequest, swapped.isEmpty { return }
     for change in write.changes ?? [] {
       // Members ignore a change whose key cannot be written.
       guard let target = try? change.target(), let groups = waiting[target] else { continue }
       let assigned: [FieldPath] =
-        change.kind == .patch ? change.overwrittenPaths.map { $0.map { ExactText($0) } } : [[]]
+        try change.kind == .patch
+        ? (change.overwrittenPaths + change.swappedFields().map { [$0] }).map { $0.map { ExactText($0) } } : [[]]
       for (paths, group) in groups where !RecordEffect.overlap(paths, assigned).isEmpty {
-        overwritten.formUnion(group.filter { $0.isSeenAsHeld(by: write, seeing: clock) }.map(\.id))
+        let seen = group.filter { $0.isSeenAsHeld(by: write, seeing: clock) }
+        overwritten.formUnion(seen.filter { !hasRequest || !$0.setTargets.isSuperset(of: swapped) }.map(\.id))
         let rest = group.filter { !overwritten.contains($0.id) }
         waiting[target]?[paths] = rest
       }
     }
+  }
+}
+
+extension Change {
+  /// The fields that a patch sets only if they have a certain value.
+  fileprivate func swappedFields() throws -> [String] {
+    guard kind == .patch, let patch = try json()["record"], let names = patch.object?.keys else { return [] }
+    return names.filter { name in
+      guard collection.takesActions(name) else { return patch[PatchSection.conditions.rawValue]?[name]?["eq"] != .none }
+      return patch[name]?["set"] != .none && patch[name]?["eq"] != .none
+    }
+  }
+
+  /// Whether the change is a compare-and-swap of a record or of a field.
+  fileprivate func isSwap() throws -> Bool {
+    if case .unchanged = condition { return true }
+    return try !swappedFields().isEmpty
   }
 }
