@@ -14,6 +14,7 @@ final class StartAttempt {
 
   /// The length of the node's log before the node was launched, if this attempt has created the database.
   private var lengthAtLaunch: UInt64?
+  private var hasLaunched = false
   private let location: StoreLocation
   private let directory: String
   private let lock: Int32
@@ -70,6 +71,7 @@ final class StartAttempt {
 
   /// Notes that the node is about to run.
   func willLaunch() throws {
+    hasLaunched = true
     guard isNewStore else { return }
     lengthAtLaunch = try location.readDatabase { try RegistryNode($0).base.local?.length } ?? nil
   }
@@ -98,8 +100,11 @@ final class StartAttempt {
     let isUnused = try? store.read {
       guard try RegistryNode.baseKey(in: store) != nil else { return try store.cores().isEmpty }
       let node = try RegistryNode(store)
+      // The node was to join by `--base`, and has neither fetched nor shown anything.
+      let isBlank =
+        !hasLaunched && node.localKey != node.base.key && node.base.local?.length == 0 && node.base.info.members == 0
       let isUnchanged = node.localKey == node.base.key && node.base.local?.length == lengthAtLaunch
-      return try isUnchanged && !node.hasOtherLogs()
+      return try (isBlank || isUnchanged) && !node.hasOtherLogs()
     }
     return isUnused == true
   }

@@ -120,17 +120,15 @@ package struct RepairRequests {
       return (try restoreWhole(loser, over: winner, in: record, present, mark), [])
     }
     if later.work.hasReusedKey(record.target, after: mark.deciding) { throw Reason.laterWork }
-    var paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
-    var isPromised = false
-    // The result of a later lost call contains this write. If that result stays lost, a sum comes back by itself.
-    for path in RecordEffect.overlap(loser.changed, winner.overwritten) where Set(mark.superseded).covers(path) {
-      switch try related.successor(of: mark, at: path, present: collection.storedJSON(present)) {
-      case .returns, .unknown: isPromised = true
-      case .staysLost:
-        if loser.change?.summedFields.contains(where: { path == [ExactText($0)] }) == true { paths.append(path) }
-      }
+    let paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
+    if paths.isEmpty, !mark.superseded.isEmpty {
+      // The result of a later lost call contains this write. If that result stays lost, a person may have restored it by hand,
+      // so not even a sum may come back by itself.
+      let contained = RecordEffect.overlap(loser.changed, winner.overwritten).filter(Set(mark.superseded).covers)
+      let record = try collection.storedJSON(present)
+      let isPromised = try contained.contains { try related.successor(of: mark, at: $0, present: record) != .staysLost }
+      throw isPromised ? Reason.superseded : .laterWork
     }
-    if paths.isEmpty, !mark.superseded.isEmpty { throw isPromised ? Reason.superseded : .laterWork }
     let baseline: JSON? = isWinnerLater ? .none : .some(winner.after)
     let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
     expected[record.target] = .some(.some(repair.result))
