@@ -117,16 +117,6 @@ import Testing
         == "NAME      LENGTH  KEY\na              7  x\nlonger  12345678  yy\n")
   }
 
-  /// On a narrow terminal, a key stays whole and gets a line of its own.
-  @Test func wideTablesAreFolded() {
-    let key = String(repeating: "k", count: 52)
-    let table = Table(("WRITER", .left), ("ROLE", .left), ("LENGTH", .right))
-    let rows = [["WRITER", "ROLE", "LENGTH"], [key, "indexer", "7"]]
-    #expect(table.lines(of: rows, width: 60) == [["WRITER", "  ROLE     LENGTH"], [key, "  indexer       7"]])
-    let whole = [["WRITER" + String(repeating: " ", count: 48) + "ROLE     LENGTH"], [key + "  indexer       7"]]
-    #expect(table.lines(of: rows, width: 69) == whole && table.lines(of: rows, width: nil) == whole)
-  }
-
   @Test func filesAppearWholeOrNotAtAll() throws {
     let folder = TemporaryDirectory()
     do {

@@ -1,4 +1,4 @@
-/// The options that every command of every tool takes, wherever they stand: how it writes its messages.
+/// The options that every command of every tool takes, wherever they stand: how it writes its messages and its text.
 struct MessageOptions: Equatable {
   enum Form: String, CaseIterable {
     case text
@@ -17,6 +17,8 @@ struct MessageOptions: Equatable {
   var colour = Colour.auto
   /// Whether to leave out everything except errors.
   var isQuiet = false
+  /// Whether standard output gets the brief or the full form of text; nil leaves that to ``Output``.
+  var isBrief: Bool?
 
   /// The options of this process, and its other arguments.
   static let current = Result { () throws(ToolError) in
@@ -41,6 +43,8 @@ struct MessageOptions: Equatable {
       let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
       switch parts[0] {
       case "-q" where parts.count == 1, "--quiet" where parts.count == 1: isQuiet = true
+      case "--brief" where parts.count == 1: isBrief = true
+      case "--full" where parts.count == 1: isBrief = false
       case "--errors": form = try Self.value(of: parts, &words)
       case "--color", "--colour": colour = try Self.value(of: parts, &words)
       default: rest.append(word)
@@ -64,7 +68,7 @@ struct MessageOptions: Equatable {
     return value
   }
 
-  /// The options as arguments, for a program that this process becomes.
+  /// The options for messages as arguments, for a program that this process becomes.
   var arguments: [String] {
     var words: [String] = []
     if form != .text { words += ["--errors", form.rawValue] }
@@ -78,6 +82,8 @@ struct MessageOptions: Equatable {
       --errors <form>         Write messages as text or json, one object per line.
                               (default: text)
       --color <when>          Use colours: auto, always or never. (default: auto)
+      --full                  Show everything at a terminal, as a pipe gets it.
+      --brief                 Give a pipe the short form that a terminal shows.
       -q, --quiet             Write no messages except errors.
     """
 }

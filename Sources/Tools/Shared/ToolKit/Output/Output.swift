@@ -13,6 +13,8 @@ public final class Output {
   public static let capacity = 1 << 16
 
   public let isTerminal: Bool
+  /// Whether text gets the form for a person at a terminal.
+  package let isBrief: Bool
   private let descriptor: Int32
   private let name: String
   private var buffer: [UInt8] = []
@@ -23,17 +25,27 @@ public final class Output {
   package var onClose: () -> Void = {}
 
   /// Creates a writer to `descriptor`, which it does not close; messages call it `name`.
-  public init(descriptor: Int32, name: String) {
+  public convenience init(descriptor: Int32, name: String) {
+    self.init(descriptor: descriptor, name: name, isBrief: nil)
+  }
+
+  /// - Parameter isBrief: the form of text; nil for the brief form on a terminal, and the full form elsewhere.
+  init(descriptor: Int32, name: String, isBrief: Bool?) {
     self.descriptor = descriptor
     self.name = name
     isTerminal = System.isTerminal(descriptor)
+    self.isBrief = isBrief ?? isTerminal
     buffer.reserveCapacity(Output.capacity)
   }
+
+  /// The columns that a line of the brief form may take; nil in the full form. A person can resize a terminal at any time.
+  package var briefWidth: Int? { isBrief ? Terminal.briefColumns(of: descriptor) : nil }
 
   /// The writer to standard output. All parts of a tool share it, so that their output stays in order. Finished output
   /// is written when the tool ends, even with an error.
   public static func standard() -> Output { shared }
-  private nonisolated(unsafe) static let shared = Output(descriptor: 1, name: "standard output")
+  private nonisolated(unsafe) static let shared = Output(
+    descriptor: 1, name: "standard output", isBrief: MessageOptions.ofProcess.isBrief)
 
   /// Adds raw bytes, even on a terminal; ``writeData(_:force:)`` checks them first.
   public func write(_ bytes: [UInt8]) throws(ToolError) {

@@ -8,7 +8,16 @@ public enum Terminal {
 
   /// The width of stdout in characters: from the terminal, else the environment variable `COLUMNS`, else 100.
   public static var columns: Int {
-    System.terminalColumns(1) ?? System.environment("COLUMNS").flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil } ?? 100
+    System.terminalColumns(1) ?? columnsOfEnvironment ?? 100
+  }
+
+  /// The width for the brief form. If a pipe leads to a pager, standard error still has the terminal.
+  static func briefColumns(of descriptor: Int32) -> Int {
+    System.terminalColumns(descriptor) ?? columnsOfEnvironment ?? System.terminalColumns(2) ?? 80
+  }
+
+  private static let columnsOfEnvironment = System.environment("COLUMNS").flatMap { Int($0) }.flatMap {
+    $0 > 0 ? $0 : nil
   }
 
   static func hasColour(isTerminal: Bool) -> Bool {

@@ -1,0 +1,52 @@
+import TestSupport
+import Testing
+
+@testable import ToolKit
+
+@Suite struct BriefFormTests {
+  @Test func wideCharactersTakeTwoColumns() {
+    #expect(["abc", "模型", "e\u{301}", "🙂", "ｱ", ""].map(DisplayText.width) == [3, 4, 1, 2, 1, 0])
+    #expect(DisplayText.cut("模型模型", to: 8) == "模型模型")
+    #expect(DisplayText.cut("模型模型", to: 6) == "模型…")
+    #expect(DisplayText.cut("cafe\u{301} noir", to: 5) == "cafe\u{301}…")
+  }
+
+  @Test func wrappingKeepsWordsAndCommandsWhole() {
+    #expect(
+      DisplayText.wrap("hint  run `hc-log verify a b`, or 模型 模型 模型", to: 20, indent: 6)
+        == ["hint  run", "`hc-log verify a b`,", "      or 模型 模型", "      模型"])
+    // A backtick without a partner begins no command.
+    #expect(DisplayText.wrap("it`s a long line", to: 8, indent: 0) == ["it`s a", "long", "line"])
+  }
+
+  @Test func textIsCutBeforeColumnsAreLeftOut() {
+    let columns = [
+      Table.Column("NAME", isCut: true), Table.Column("KEY", dropRank: 2), Table.Column("SIZE", .right, dropRank: 1),
+      Table.Column("LENGTH", .right),
+    ]
+    func widths(_ limit: Int) -> [Int?]? { ColumnFit.widths(of: columns, wanted: [40, 8, 6, 10], within: limit) }
+    #expect(widths(70) == [40, 8, 6, 10])
+    #expect(widths(46) == [16, 8, 6, 10])
+    #expect(widths(45) == [23, 8, nil, 10])
+    #expect(widths(28) == [16, nil, nil, 10])
+    #expect(widths(27) == nil)
+  }
+
+  /// Whatever the cells are, a table that has a layout fits, and only columns that allow it are cut or left out.
+  @Test func everyLayoutFits() {
+    var random = SeededGenerator(seed: 123)
+    for _ in 0..<2000 {
+      let columns = (0..<Int.random(in: 1...8, using: &random)).map { _ in
+        Table.Column(
+          "TITLE", isCut: .random(using: &random),
+          dropRank: Bool.random(using: &random) ? .random(in: 1...3, using: &random) : nil)
+      }
+      let wanted = columns.map { _ in Int.random(in: 5...120, using: &random) }
+      guard let widths = ColumnFit.widths(of: columns, wanted: wanted, within: 80) else { continue }
+      #expect(widths.compactMap { $0 }.reduce(-2) { $0 + $1 + 2 } <= 80)
+      for (index, column) in columns.enumerated() where widths[index] != wanted[index] {
+        #expect(widths[index] == nil ? column.dropRank != nil : column.isCut)
+      }
+    }
+  }
+}
