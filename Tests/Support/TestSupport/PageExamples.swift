@@ -14,6 +14,7 @@ public enum PageExamples {
     }
     var transcript = Transcript(document: text)
     transcript.isPasted = path.contains(/(^|\/)(README|\d\d-[a-z-]+)\.md$/)
+    transcript.hasTerminal = transcript.isPasted
     if !transcript.isPasted {
       transcript.steps.insert(Transcript.Step("kill() { kill_and_wait \"$@\"; }", line: 0), at: 0)
     }

@@ -21,6 +21,8 @@ public struct Transcript: Sendable {
   public var steps: [Step]
   /// Whether the shell goes on at once after a command in the background, as it does when the commands are pasted.
   var isPasted = false
+  /// Whether commands in the foreground write to a terminal, and not to a file.
+  var hasTerminal = false
 
   public init(_ steps: [Step]) { self.steps = steps }
 
@@ -37,12 +39,16 @@ public struct Transcript: Sendable {
       // So a crash is seen wherever it happens, also below a supervisor or in the middle of a pipe.
       "SWIFT_BACKTRACE": "enable=yes,swift-backtrace=\(abandon)",
     ]
+    let terminal = hasTerminal ? RecordedTerminal(folder: folder) : nil
+    let text = script(in: folder, isBash: shell.hasSuffix("bash"), terminal: terminal)
+    let path = try folder.write("script", Array(text.utf8))
     let end = Result {
       try Command(
-        shell, [folder.write("script", Array(script(in: folder, isBash: shell.hasSuffix("bash")).utf8))],
+        terminal == nil ? shell : "/bin/sh", terminal?.arguments(running: "\(shell) '\(path)'") ?? [path],
         environment: variables.merging(environment) { $1 }, folder: work.path, timeoutMilliseconds: 300_000
       ).run()
     }
+    try terminal?.distribute()
     // A node that `registry-admin start` has started is no job of the shell.
     let stop = try ["-name", "node.log", "-execdir", Command.tool("registry-admin"), "stop", "--store", ".", ";"]
     _ = try Command("find", [work.path, folder.path] + stop, environment: ["PATH": "/usr/bin:/bin"]).run()
@@ -58,7 +64,7 @@ public struct Transcript: Sendable {
   }
 
   /// The program of the shell. It leaves the results of each step in `folder`.
-  private func script(in folder: TemporaryDirectory, isBash: Bool) -> String {
+  private func script(in folder: TemporaryDirectory, isBash: Bool, terminal: RecordedTerminal?) -> String {
     var script = """
       echo $$ >'\(folder.path)/shell'
       ln -s '\(checkout)/Tests/Tools/abandon' "$ABANDON"
@@ -70,10 +76,14 @@ public struct Transcript: Sendable {
     for (number, step) in steps.enumerated() {
       let file = folder.file("\(number)")
       if !isBash { script += step.status == 0 && !step.command.contains("$?") ? "set -e\n" : "set +e\n" }
+      var redirection = ">'\(file).out' 2>\(step.errors == nil ? "&1" : "'\(file).err'")"
+      if let terminal, !step.command.hasSuffix("&") {
+        script += terminal.mark(step: number)
+        redirection = ""
+      }
       // Before `&&`, the status of the step before is no new failure.
       script += "_unexpected='\(file).unexpected'\n(exit $_last) && :\n"
-      script += "{ \(step.command)\n} >'\(file).out' 2>\(step.errors == nil ? "&1" : "'\(file).err'")"
-      script += " </dev/null\n_last=$?\n"
+      script += "{ \(step.command)\n} \(redirection) </dev/null\n_last=$?\n"
       for (kind, lines) in [("out", step.output), ("err", step.errors ?? [])]
       where step.command.hasSuffix("&") && !lines.isEmpty && !isPasted {
         script += "await has_lines \(lines.count { $0 != "..." }) '\(file).\(kind)'\n"
@@ -86,6 +96,7 @@ public struct Transcript: Sendable {
       script += "echo $_last >'\(file).status'\n"
     }
     // Stop the servers that the steps leave running. What fails in the background from now on is no fault.
+    script += terminal?.mark(step: steps.count) ?? ""
     script += "set +e; : >'\(folder.path)/ended'\n"
     return script + "jobs -p >'\(folder.path)/jobs'; command kill $(cat '\(folder.path)/jobs') 2>/dev/null; wait\n"
   }
