@@ -23,7 +23,9 @@ struct RecordedTerminal {
       guard let end = part.firstIndex(of: 10), let number = Int(String(decoding: part[..<end], as: UTF8.self)) else {
         continue
       }
-      try writeFile(folder.file("\(number).out"), Array(part[(end + 1)...]))
+      // Some programs, such as jq 1.6, ignore NO_COLOR.
+      let text = String(decoding: part[(end + 1)...], as: UTF8.self).replacing(/\u{1b}\[[0-9;]*m/, with: "")
+      try writeFile(folder.file("\(number).out"), Array(text.utf8))
     }
   }
 }

@@ -32,7 +32,8 @@ struct SingleCall {
     }
     guard let answer else { return .success }
     let output = Output.standard()
-    try output.line(answer.text(indentation: output.isTerminal && !options.json ? 2 : 0))
+    let isTooWide = !options.json && output.briefWidth.map { BriefText.width(answer.text()) > $0 } == true
+    try output.line(answer.text(indentation: isTooWide ? 2 : 0))
     try output.flush()
     return .success
   }

@@ -5,18 +5,18 @@ import Testing
 
 @Suite struct BriefFormTests {
   @Test func wideCharactersTakeTwoColumns() {
-    #expect(["abc", "模型", "e\u{301}", "🙂", "ｱ", ""].map(DisplayText.width) == [3, 4, 1, 2, 1, 0])
-    #expect(DisplayText.cut("模型模型", to: 8) == "模型模型")
-    #expect(DisplayText.cut("模型模型", to: 6) == "模型…")
-    #expect(DisplayText.cut("cafe\u{301} noir", to: 5) == "cafe\u{301}…")
+    #expect(["abc", "模型", "e\u{301}", "🙂", "ｱ", ""].map(BriefText.width) == [3, 4, 1, 2, 1, 0])
+    #expect(BriefText.cut("模型模型", to: 8) == "模型模型")
+    #expect(BriefText.cut("模型模型", to: 6) == "模型…")
+    #expect(BriefText.cut("cafe\u{301} noir", to: 5) == "cafe\u{301}…")
   }
 
   @Test func wrappingKeepsWordsAndCommandsWhole() {
     #expect(
-      DisplayText.wrap("hint  run `hc-log verify a b`, or 模型 模型 模型", to: 20, indent: 6)
+      BriefText.wrap("hint  run `hc-log verify a b`, or 模型 模型 模型", to: 20, indent: 6)
         == ["hint  run", "`hc-log verify a b`,", "      or 模型 模型", "      模型"])
     // A backtick without a partner begins no command.
-    #expect(DisplayText.wrap("it`s a long line", to: 8, indent: 0) == ["it`s a", "long", "line"])
+    #expect(BriefText.wrap("it`s a long line", to: 8, indent: 0) == ["it`s a", "long", "line"])
   }
 
   @Test func textIsCutBeforeColumnsAreLeftOut() {

@@ -12,7 +12,7 @@ enum ColumnFit {
   /// - Parameter wanted: the width of each column's widest cell.
   static func widths(of columns: [Table.Column], wanted: [Int], within limit: Int) -> [Int?]? {
     let least = zip(columns, wanted).map { column, wanted in
-      column.isCut ? min(wanted, max(leastCutWidth, DisplayText.width(column.title))) : wanted
+      column.isCut ? min(wanted, max(leastCutWidth, BriefText.width(column.title))) : wanted
     }
     var shown = Array(columns.indices)
     func excess(_ widths: [Int]) -> Int { shown.reduce(-gap) { $0 + widths[$1] + gap } - limit }

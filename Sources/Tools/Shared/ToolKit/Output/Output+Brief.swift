@@ -19,7 +19,7 @@ extension Output {
   package func line(_ text: String, tone: Tone?, hangingBy indent: Int = 0) throws(ToolError) {
     guard let briefWidth else { return try line(text) }
     for paragraph in SafeText.terminal(text).split(separator: "\n", omittingEmptySubsequences: false) {
-      for part in DisplayText.wrap(String(paragraph), to: briefWidth, indent: indent) {
+      for part in BriefText.wrap(String(paragraph), to: briefWidth, indent: indent) {
         try line(drawn: painted(part, tone))
       }
     }

@@ -31,7 +31,7 @@ extension Table {
     package init(stringLiteral text: String) { self.init(text) }
 
     /// A key, of which the brief form shows the first characters.
-    package static func key(_ key: String) -> Cell { Cell(key, brief: DisplayText.shortKey(key)) }
+    package static func key(_ key: String) -> Cell { Cell(key, brief: BriefText.shortKey(key)) }
 
     /// The text as an output shows it. Escaped characters take more room, so cells are escaped before they are measured.
     func shown(by output: Output) -> String {

@@ -58,14 +58,14 @@ struct TableWriter {
   }
 
   /// Scripts may cut the full form at fixed places, so that form counts characters, however wide they are.
-  private func measure(_ text: String) -> Int { output.isBrief ? DisplayText.width(text) : text.count }
+  private func measure(_ text: String) -> Int { output.isBrief ? BriefText.width(text) : text.count }
 
   private func line(_ row: Row, _ widths: [Int?]) -> String {
     var shown = row.indices.compactMap { index in widths[index].map { (index: index, width: $0) } }
     while output.isBrief, let last = shown.last, row[last.index].text.isEmpty { shown.removeLast() }
     var line = ""
     for (index, width) in shown {
-      let text = output.isBrief ? DisplayText.cut(row[index].text, to: width) : row[index].text
+      let text = output.isBrief ? BriefText.cut(row[index].text, to: width) : row[index].text
       let padding = String(repeating: " ", count: max(0, width - measure(text)))
       let isLast = index == shown.last?.index
       if columns[index].alignment == .right { line += padding }

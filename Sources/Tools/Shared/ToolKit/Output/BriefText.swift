@@ -1,7 +1,7 @@
 import Glibc
 
 /// Measures and shortens text for a terminal, where a character takes no, one or two columns.
-package enum DisplayText {
+package enum BriefText {
   /// The number of characters in the short form of a key.
   package static let shortKeyLength = 8
 
