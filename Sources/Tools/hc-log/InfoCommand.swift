@@ -72,12 +72,15 @@ struct InfoCommand: ParsableCommand {
     if let kind { table.add("kind", "\(kind)") }
     table.add("length", "\(head.length)")
     table.add("size", sizeText(head.byteLength))
-    if log.contiguousLength < head.length { table.add("stored without gap", "\(log.contiguousLength)") }
+    if log.contiguousLength < head.length {
+      table.add(cells: [.init("stored without gap", brief: "without gap"), "\(log.contiguousLength)"])
+    }
     if head.fork > 0 { table.add("truncations", "\(head.fork)") }
     table.add("tree hash", head.rootHash.description)
-    table.add("signature", head.signature.map { Hex.encode($0) } ?? "none")
+    let signature = head.signature.map { Hex.encode($0) } ?? "none"
+    table.add(cells: ["signature", .init(signature, brief: BriefText.cut(signature, to: 64))])
     table.add("writable here", canWrite ? "yes" : "no")
-    if log.isFrozen { table.add("frozen", "two conflicting signatures were seen") }
+    if log.isFrozen { table.add(cells: ["frozen", .init("two conflicting signatures were seen", tone: .problem)]) }
     if let manifest = log.manifest {
       table.add(
         "manifest", "version \(manifest.version), \(manifest.quorum) of \(counted(manifest.signers.count, "signer"))")

@@ -58,12 +58,16 @@ struct ListCommand: ParsableCommand {
 
   private func write(_ lines: [Line]) throws {
     let output = Output.standard()
-    var table = Table(("NAME", .left), ("KEY", .left), ("LENGTH", .right), ("SIZE", .right), ("ROLE", .left))
+    var table = Table(layout: [
+      .init("NAME", isCut: true), .init("KEY"), .init("LENGTH", .right), .init("SIZE", .right),
+      .init("ROLE", isCut: true),
+    ])
     for line in lines {
       guard options.json else {
-        table.add(
-          line.name ?? "-", options.text(line.key), "\(line.length)", sizeText(line.byteLength),
-          line.role.text { String(options.text($0).prefix(8)) })
+        table.add(cells: [
+          .init(line.name ?? "-"), .key(options.text(line.key)), "\(line.length)", .init(sizeText(line.byteLength)),
+          .init(line.role.text { BriefText.shortKey(options.text($0)) }),
+        ])
         continue
       }
       var object = JSONObject()

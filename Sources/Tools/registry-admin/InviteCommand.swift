@@ -107,13 +107,21 @@ struct InviteCommand: AuditedCommand {
   private func list(_ node: RegistryNode, to output: Output) throws {
     let (nodes, now) = (try KnownNodes(node, nil), SystemClock.milliseconds())
     let awaited = try PendingJoins(node).all()
-    var table = Table(("ID", .left), ("STATE", .left), ("ROLE", .left), ("EXPIRES", .left), ("USED BY", .left))
+    var table = Table(layout: [
+      .init("ID"), .init("STATE"), .init("ROLE", dropRank: 1), .init("EXPIRES"), .init("USED BY"),
+    ])
     for item in try Invitations(of: node).items {
       let state = item.user != nil ? "used" : item.expiry <= now ? "expired" : "open"
       if options.json { try output.line(.object(object(item, state: state))) }
-      table.add(
-        item.id, state, item.isPlain ? "writer, no vote" : "indexer", timeText(milliseconds: item.expiry),
-        item.user.map { nodes.beside(options.text($0)) + (awaited.contains($0) ? ", added when it runs" : "") } ?? "")
+      let user = item.user.map { user in
+        let key = options.text(user)
+        let remark = awaited.contains(user) ? ", added when it runs" : ""
+        return Table.Cell(nodes.beside(key) + remark, brief: (nodes.name(user) ?? BriefText.shortKey(key)) + remark)
+      }
+      table.add(cells: [
+        .init(item.id), .init(state), item.isPlain ? "writer, no vote" : "indexer",
+        .time(timeText(milliseconds: item.expiry)), user ?? "",
+      ])
     }
     if !options.json { try table.write(to: output) }
   }

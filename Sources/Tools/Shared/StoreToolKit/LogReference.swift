@@ -35,11 +35,20 @@ public struct LogReference: ExpressibleByArgument, Hashable, Sendable {
     return try LogNames(store).key(of: text).map { try store.get(key: $0) }
   }
 
-  /// The log, which must exist.
+  /// The log with this key or name, else the only log whose key begins with this text; nil when there is none.
+  package func known(in store: Corestore) throws -> Hypercore? {
+    try existing(in: store) ?? key(beginningIn: store).map { try store.get(key: $0) }
+  }
+
+  private func key(beginningIn store: Corestore) throws -> Fixed32? {
+    try ShortKey(text)?.key(among: store.cores().map(\.key), of: "logs")
+  }
+
+  /// The log, which must exist. The short form of its key is enough.
   ///
   /// - Throws: ``ToolError`` with status ``ExitStatus/negative`` when it does not exist.
   public func find(in store: Corestore) throws -> Hypercore {
-    if let log = try existing(in: store) { return log }
+    if let log = try known(in: store) { return log }
     if let key {
       throw ToolError(
         .negative, "no log with the key \(KeyIdentifier.encode(key))", hint: "`hc-log ls` lists the logs of the store")
@@ -58,7 +67,9 @@ public struct LogReference: ExpressibleByArgument, Hashable, Sendable {
       let (folder, name) = name(in: store)
       found =
         try folder.aliases(ofNamespace: folder.namespace).first { $0.alias.name == Array(name.utf8) }?.core
-        ?? LogNames(store).key(of: text).flatMap { key in try store.cores().first { $0.key == key } }
+        ?? (LogNames(store).key(of: text) ?? key(beginningIn: store)).flatMap { key in
+          try store.cores().first { $0.key == key }
+        }
     }
     guard let found else {
       throw ToolError(.negative, "no log is called \(text)", hint: "`hc-log ls` lists the logs of the store")

@@ -79,11 +79,11 @@ struct ListCommand: ParsableCommand {
   private func listDrives() throws {
     let store = try location.openDrives()
     let output = Output.standard()
-    var table = Table(("NAME", .left), ("KEY", .left), ("VERSION", .right))
+    var table = Table(layout: [.init("NAME", isCut: true), .init("KEY"), .init("VERSION", .right)])
     for (name, log) in try store.drives() {
       let version = max(1, log.length)
       guard options.json else {
-        table.add(name ?? "-", options.text(log.key), "\(version)")
+        table.add(cells: ["\(name ?? "-")", .key(options.text(log.key)), "\(version)"])
         continue
       }
       var object = JSONObject()

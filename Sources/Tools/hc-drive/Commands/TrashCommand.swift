@@ -173,8 +173,11 @@ private struct TrashList {
 
   func write(_ options: OutputOptions, expiries: [UInt64]? = nil) throws {
     let output = Output.standard()
-    var table = Table(
-      ("DELETED", .left), ("EXPIRES", .left), ("ID", .left), ("SIZE", .right), ("NAME", .left), ("WHAT", .left))
+    var table = Table(layout: [
+      .init("DELETED", dropRank: 1), .init("EXPIRES"), .init("ID", dropRank: 4), .init("SIZE", .right, dropRank: 2),
+      .init("NAME"),
+      .init("WHAT", isCut: true, dropRank: 3),
+    ])
     for (item, end) in zip(items, expiries ?? items.map(\.expiry)) {
       let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))
       let (size, face) = (try signed.byteCount(of: item), try signed.face(of: item))
@@ -183,9 +186,10 @@ private struct TrashList {
       guard options.json else {
         let versions = (item.isWholeModel ? "the model, with " : "") + counted(ids.count, "version")
         let names = refs.isEmpty ? "" : " (\(refs.map(\.name).joined(separator: ", ")))"
-        table.add(
-          time.dropLast(5) + "Z", expiry.dropLast(5) + "Z", id?.short ?? "", sizeText(size), SafeText.line(item.name),
-          SafeText.line(versions + names + (message.isEmpty ? "" : ": " + message)))
+        table.add(cells: [
+          .time(time.dropLast(5) + "Z"), .time(expiry.dropLast(5) + "Z"), .init(id?.short ?? ""), .init(sizeText(size)),
+          .init(item.name), .init(versions + names + (message.isEmpty ? "" : ": " + message)),
+        ])
         continue
       }
       try output.line([

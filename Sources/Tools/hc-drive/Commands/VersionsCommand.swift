@@ -37,9 +37,10 @@ struct VersionsCommand: ParsableCommand {
     guard !rows.isEmpty else { throw try signed.noVersions(name) }
     let (refs, holders) = (Dictionary(grouping: try signed.notes.refs(of: name), by: \.id), try access.holders())
     let output = Output.standard()
-    var table = Table(
-      ("ID", .left), ("TAGS", .left), ("TIME", .left), ("AUTHOR", .left), ("SIZE", .right), ("COPIES", .right),
-      ("MESSAGE", .left))
+    var table = Table(layout: [
+      .init("ID"), .init("TAGS", isCut: true), .init("TIME"), .init("AUTHOR", isCut: true, dropRank: 1),
+      .init("SIZE", .right, dropRank: 2), .init("COPIES", .right), .init("MESSAGE", isCut: true, dropRank: 3),
+    ])
     for row in rows.sorted(by: { ($0.version.time, $0.id) > ($1.version.time, $1.id) }) {
       let (names, copies) = (refs[row.id] ?? [], holders.count(row.standing))
       guard !options.json else {
@@ -47,12 +48,13 @@ struct VersionsCommand: ParsableCommand {
         continue
       }
       let labels = names.sorted { $0.isTag && !$1.isTag }.map { $0.isTag ? $0.name : "[\($0.name)]" }
-      table.add(
-        row.id.short,
-        SafeText.line(labels.isEmpty ? row.standing.isFinished ? "-" : "(unfinished)" : labels.joined(separator: ",")),
-        timeText(milliseconds: row.version.time).dropLast(5) + "Z", SafeText.line(row.version.author),
-        sizeText(row.size.byteCount), "\(copies)",
-        SafeText.line(String(row.version.message.prefix { !$0.isNewline })))
+      let withoutLabel = row.standing.isFinished ? "-" : Table.Cell("(unfinished)", tone: .warning)
+      table.add(cells: [
+        .init(row.id.short), labels.isEmpty ? withoutLabel : .init(labels.joined(separator: ",")),
+        .time(timeText(milliseconds: row.version.time).dropLast(5) + "Z"), .init(row.version.author),
+        .init(sizeText(row.size.byteCount)), .init("\(copies)", tone: copies == 0 ? .problem : nil),
+        .init(String(row.version.message.prefix { !$0.isNewline })),
+      ])
     }
     try table.write(to: output)
     try output.flush()

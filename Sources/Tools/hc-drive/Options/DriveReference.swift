@@ -68,7 +68,9 @@ struct DriveReference: ExpressibleByArgument, Hashable {
       let folder = Self.folder(name, in: store)
       guard try folder.has(name: "db") else {
         // A namespace with a slash in it, as `publish` makes one, is not found by the parts of the name.
-        if let listed = try store.drives().first(where: { $0.name?.isExactly(name) == true }) { return listed.log.key }
+        let drives = try store.drives()
+        if let listed = drives.first(where: { $0.name?.isExactly(name) == true }) { return listed.log.key }
+        if let key = try ShortKey(name)?.key(among: drives.map(\.log.key), of: "drives") { return key }
         let model = name.contains("/") ? ["if you mean a model, write \(SafeText.word("model:" + name))"] : []
         throw ToolError(
           .negative, "no drive is called \(name)",

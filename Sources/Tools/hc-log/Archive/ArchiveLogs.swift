@@ -31,7 +31,11 @@ struct ArchiveLogs {
     return try references.map { reference in
       let named = logs.filter { $0.key == reference.key || $0.head.name?.isExactly(reference.text) == true }
       let shown = logs.lazy.filter { $0.head.name.map { SafeText.shows($0, as: reference.text) } == true }
-      guard let log = named.first ?? shown.first else {
+      func byShortKey() throws -> ArchivedLog? {
+        let key = try ShortKey(reference.text)?.key(among: logs.map(\.key), of: "logs")
+        return logs.first { $0.key == key }
+      }
+      guard let log = try named.first ?? shown.first ?? byShortKey() else {
         throw ToolError(
           .negative, "the archive has no log \(reference.text)",
           hint: "`hc-log ls --archive \(SafeText.word(path))` lists them")

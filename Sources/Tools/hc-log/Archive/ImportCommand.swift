@@ -100,7 +100,10 @@ struct ImportCommand: ParsableCommand {
       guard options.json else {
         let news = line.before == nil ? "new" : line.blocks == 0 ? "nothing new" : "had \(line.before ?? 0)"
         let gaps = line.isComplete == false ? ", and blocks are missing" : ""
-        table.add(options.text(line.head.key), "\(line.length)", "\(line.blocks)", news + gaps)
+        table.add(cells: [
+          .key(options.text(line.head.key)), "\(line.length)", "\(line.blocks)",
+          .init(news + gaps, tone: gaps.isEmpty ? nil : .warning),
+        ])
         continue
       }
       var object = JSONObject()

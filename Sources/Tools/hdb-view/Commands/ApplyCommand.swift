@@ -118,7 +118,7 @@ struct ApplyCommand: ParsableCommand {
     guard let reference = LogReference(argument: log) else { throw ToolError(.usage, "--log takes a name") }
     let (folder, name) = reference.name(in: store)
     let target =
-      try reference.key == nil ? reference.existing(in: store) ?? folder.get(name: name) : reference.find(in: store)
+      try reference.key == nil ? reference.known(in: store) ?? folder.get(name: name) : reference.find(in: store)
     guard target.isWritable else { throw SessionError.notWritable }
     try WriteGuard(store).admit(target)
     return try ViewBuilder(target, as: log, in: store, programs: programs())

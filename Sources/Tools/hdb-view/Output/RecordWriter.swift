@@ -42,7 +42,7 @@ final class RecordWriter {
     guard !options.json else { return try output.line(json) }
     let cells = columns.map { json[$0].map(RecordWriter.cell) ?? "-" }
     // Characters that are escaped on a terminal take more room there.
-    page.append(output.isTerminal ? cells.map { SafeText.terminal($0) } : cells)
+    page.append(output.isTerminal || output.isBrief ? cells.map { SafeText.terminal($0) } : cells)
     if page.count == RecordWriter.pageSize { try writePage() }
   }
 
@@ -66,17 +66,17 @@ final class RecordWriter {
 
   private func writePage() throws(ToolError) {
     guard !page.isEmpty else { return }
-    var widths = header.map(\.count)
-    for row in page { for (i, cell) in row.enumerated() { widths[i] = max(widths[i], cell.count) } }
+    var widths = header.map(output.measure)
+    for row in page { for (i, cell) in row.enumerated() { widths[i] = max(widths[i], output.measure(cell)) } }
     defer { page.removeAll(keepingCapacity: true) }
-    if output.isTerminal, widths.reduce(-2, { $0 + $1 + 2 }) > Terminal.columns { layout = .blocks }
+    if let limit = output.briefWidth, widths.reduce(-2, { $0 + $1 + 2 }) > limit { layout = .blocks }
     if layout == .blocks { return try writeBlocks() }
     let hasHeader = layout == .columns
     if !hasHeader { page.insert(header, at: 0) }
     for (number, row) in page.enumerated() {
       var line = ""
       for (i, cell) in row.enumerated() {
-        line += i == row.count - 1 ? cell : cell + String(repeating: " ", count: widths[i] - cell.count + 2)
+        line += i == row.count - 1 ? cell : cell + String(repeating: " ", count: widths[i] - output.measure(cell) + 2)
       }
       if number == 0 && !hasHeader { try output.title(line) } else { try output.line(line) }
     }

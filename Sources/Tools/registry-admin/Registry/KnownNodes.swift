@@ -134,6 +134,7 @@ struct KnownNodes {
     var all = StoredNodeNames.keys(called: name, among: storedNames.merging(nodes.compactMapValues(\.name)) { $1 })
     // Drawings call a node without a name by at least four characters of its key.
     if all.isEmpty, name.count >= 4 { all = writers.filter { KeyIdentifier.encode($0).hasPrefix(name) } }
+    if all.isEmpty, let key = try ShortKey(name)?.key(among: writers + nodes.keys, of: "nodes") { all = [key] }
     let suitable = all.filter(suits)
     let found = suitable.isEmpty ? all : suitable
     if found.count == 1 { return found[0] }

@@ -32,16 +32,20 @@ struct GrantsCommand: AuditedCommand {
       _ = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grants")
     }
     let (rows, output) = (try change.read(Self.rows), Output.standard())
-    var table = Table(("NAME", .left), ("PERMISSION", .left), ("EXPIRES", .left), ("STATE", .left), ("FOR", .left))
+    var table = Table(layout: [
+      .init("NAME"), .init("PERMISSION"), .init("EXPIRES"), .init("STATE"), .init("FOR", dropRank: 1),
+    ])
     for (name, grant, state) in rows {
       if change.options.json {
         var object = grant.object(of: name, change.options)
         object["state"] = .string(state.rawValue)
         try output.line(.object(object))
       } else {
-        table.add(
-          SafeText.line(name), SafeText.line(grant.rights.joined(separator: " ")), grant.expiryText, state.rawValue,
-          grant.isOfToken ? "a token" : change.options.text(grant.credential))
+        table.add(cells: [
+          .init(name), .init(grant.rights.joined(separator: " ")), .time(grant.expiryText),
+          .init(state.rawValue, tone: state == .active ? nil : .warning),
+          grant.isOfToken ? "a token" : .key(change.options.text(grant.credential)),
+        ])
       }
     }
     if !change.options.json, !rows.isEmpty { try table.write(to: output) }

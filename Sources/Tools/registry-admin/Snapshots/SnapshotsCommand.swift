@@ -17,18 +17,24 @@ struct SnapshotsCommand: ParsableCommand {
 
     func show(_ snapshots: [StoredSnapshot]) throws {
       let output = Output.standard()
-      var table = Table(
-        ("SNAPSHOT", .left), ("CREATED", .left), ("DATABASE", .left), ("NODE", .left), ("RECORDS", .right),
-        ("SIZE", .right), ("FILES", .right), ("STATE", .left))
+      var table = Table(layout: [
+        .init("SNAPSHOT"), .init("CREATED"), .init("DATABASE", dropRank: 2), .init("NODE", isCut: true, dropRank: 4),
+        .init("RECORDS", .right, dropRank: 5), .init("SIZE", .right, dropRank: 3), .init("FILES", .right, dropRank: 1),
+        .init("STATE"),
+      ])
       for snapshot in snapshots {
         if options.json { try output.line(.object(snapshot.json(options))) }
         let manifest = snapshot.manifest
-        table.add(
-          "\(snapshot.number)", snapshot.createdText ?? "-", snapshot.databaseText ?? "-", snapshot.nodeText ?? "-",
-          manifest?.snapshot?.recordCount.map { "\($0)" } ?? "-",
-          manifest.map { sizeText($0.storeSize) } ?? "-", "\(snapshot.files.count)",
-          SafeText.line(snapshot.flaw ?? "complete") + (manifest?.hasSecrets == true ? ", with secrets" : "")
-            + (snapshot.isStale ? ", may be stale" : ""))
+        let remarks =
+          (manifest?.hasSecrets == true ? ", with secrets" : "") + (snapshot.isStale ? ", may be stale" : "")
+        let tone: Tone? = snapshot.flaw != nil ? .problem : snapshot.isStale ? .warning : nil
+        let recordCount = manifest?.snapshot?.recordCount.map { "\($0)" }
+        table.add(cells: [
+          "\(snapshot.number)", .time(snapshot.createdText ?? "-"), .init(snapshot.databaseText ?? "-"),
+          .init(snapshot.nodeText ?? "-"), .init(recordCount ?? "-"),
+          .init(manifest.map { sizeText($0.storeSize) } ?? "-"),
+          "\(snapshot.files.count)", .init((snapshot.flaw ?? "complete") + remarks, tone: tone),
+        ])
       }
       guard !snapshots.isEmpty else { throw ToolError(.negative, "\(repository) has no snapshots") }
       if !options.json { try table.write(to: output) }

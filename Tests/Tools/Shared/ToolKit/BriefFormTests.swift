@@ -1,3 +1,4 @@
+import HypercoreCrypto
 import TestSupport
 import Testing
 
@@ -9,6 +10,24 @@ import Testing
     #expect(BriefText.cut("模型模型", to: 8) == "模型模型")
     #expect(BriefText.cut("模型模型", to: 6) == "模型…")
     #expect(BriefText.cut("cafe\u{301} noir", to: 5) == "cafe\u{301}…")
+  }
+
+  @Test func noNumberIsCut() {
+    #expect(BriefText.cut("with 1234 versions", to: 8) == "with …")
+    #expect(BriefText.cut("size 12.75 GiB", to: 8) == "size …")
+    #expect(BriefText.cut("with 1234 versions", to: 10) == "with 1234…")
+  }
+
+  @Test func shortKeysMustBeUnique() throws {
+    let keys = try ["00", "01"].map {
+      try KeyIdentifier.decode(String(repeating: "ab", count: 4) + String(repeating: $0, count: 28))
+    }
+    #expect(ShortKey("abababa") == nil)
+    #expect(try ShortKey("ABABABAB01")?.key(among: keys, of: "logs") == keys[1])
+    #expect(try ShortKey(String(KeyIdentifier.encode(keys[0]).prefix(9)))?.key(among: keys, of: "logs") == keys[0])
+    #expect(try ShortKey("abababac")?.key(among: keys, of: "logs") == nil)
+    let error = #expect(throws: ToolError.self) { try ShortKey("abababab")?.key(among: keys, of: "logs") }
+    #expect(error?.message == "2 logs have keys that begin with abababab")
   }
 
   @Test func wrappingKeepsWordsAndCommandsWhole() {

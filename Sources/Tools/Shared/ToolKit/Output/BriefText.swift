@@ -21,6 +21,7 @@ package enum BriefText {
   }
 
   /// The text in at most `limit` columns. A text that has lost its end gets an ellipsis.
+  /// The cut never falls within a number, whose first digits would read as a smaller number.
   package static func cut(_ text: String, to limit: Int) -> String {
     guard width(text) > limit else { return text }
     var room = limit - width(ellipsis)
@@ -30,8 +31,13 @@ package enum BriefText {
       if room < 0 { break }
       kept.append(character)
     }
+    if text.dropFirst(kept.count).first.map(isOfNumber) == true {
+      while kept.last.map(isOfNumber) == true { kept.removeLast() }
+    }
     return kept + ellipsis
   }
+
+  private static func isOfNumber(_ character: Character) -> Bool { ("0"..."9").contains(character) || character == "." }
 
   /// Breaks a line at the spaces behind its first `indent` columns, and indents the further lines by as much.
   ///

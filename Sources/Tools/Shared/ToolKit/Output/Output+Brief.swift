@@ -25,6 +25,10 @@ extension Output {
     }
   }
 
+  /// The room that a cell of a table takes. Scripts may cut the full form at fixed places, so that form counts characters,
+  /// however wide they are.
+  package func measure(_ cell: String) -> Int { isBrief ? BriefText.width(cell) : cell.count }
+
   /// Escaped text in a colour, if this output shows colours.
   func painted(_ text: String, _ tone: Tone?) -> String {
     guard let tone, hasColour else { return text }

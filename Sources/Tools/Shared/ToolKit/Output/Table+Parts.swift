@@ -33,6 +33,13 @@ extension Table {
     /// A key, of which the brief form shows the first characters.
     package static func key(_ key: String) -> Cell { Cell(key, brief: BriefText.shortKey(key)) }
 
+    /// A time such as `2027-01-05T06:22:03Z`, of which the brief form leaves out the seconds.
+    package static func time(_ time: String) -> Cell {
+      let minuteLength = "2027-01-05T06:22".count
+      let isTime = time.hasSuffix("Z") && time.dropFirst(minuteLength).first == ":"
+      return Cell(time, brief: isTime ? time.prefix(minuteLength) + "Z" : nil)
+    }
+
     /// The text as an output shows it. Escaped characters take more room, so cells are escaped before they are measured.
     func shown(by output: Output) -> String {
       if output.isBrief { return SafeText.terminal(brief ?? text) }

@@ -16,9 +16,9 @@ struct TableWriter {
 
   /// The width of each column's widest cell or title.
   func wantedWidths(atLeast least: [Int: Int]) -> [Int] {
-    var widths = columns.indices.map { max(least[$0] ?? 0, measure(columns[$0].title)) }
+    var widths = columns.indices.map { max(least[$0] ?? 0, output.measure(columns[$0].title)) }
     for row in rows {
-      for (index, cell) in row.enumerated() { widths[index] = max(widths[index], measure(cell.text)) }
+      for (index, cell) in row.enumerated() { widths[index] = max(widths[index], output.measure(cell.text)) }
     }
     return widths
   }
@@ -57,16 +57,13 @@ struct TableWriter {
     }
   }
 
-  /// Scripts may cut the full form at fixed places, so that form counts characters, however wide they are.
-  private func measure(_ text: String) -> Int { output.isBrief ? BriefText.width(text) : text.count }
-
   private func line(_ row: Row, _ widths: [Int?]) -> String {
     var shown = row.indices.compactMap { index in widths[index].map { (index: index, width: $0) } }
     while output.isBrief, let last = shown.last, row[last.index].text.isEmpty { shown.removeLast() }
     var line = ""
     for (index, width) in shown {
       let text = output.isBrief ? BriefText.cut(row[index].text, to: width) : row[index].text
-      let padding = String(repeating: " ", count: max(0, width - measure(text)))
+      let padding = String(repeating: " ", count: max(0, width - output.measure(text)))
       let isLast = index == shown.last?.index
       if columns[index].alignment == .right { line += padding }
       line += output.painted(text, row[index].tone)
