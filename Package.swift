@@ -430,6 +430,10 @@ let package = Package(
     .testTarget(
       name: "DHTNodeToolTests", dependencies: ["ByteCoding", "DHTRPC", "ToolKit", "TransportToolKit", "dht-node"],
       path: "Tests/Tools/Parts/dht-node", swiftSettings: settings),
+    .testTarget(
+      name: "RegistryAdminToolTests",
+      dependencies: ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit", "registry-admin", argumentParser],
+      path: "Tests/Tools/Parts/registry-admin", swiftSettings: settings),
 
     // Tests of the whole.
     // The benchmarks; `scripts/bench` builds them as the tools are built.

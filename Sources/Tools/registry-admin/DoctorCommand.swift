@@ -17,19 +17,17 @@ struct DoctorCommand: ParsableCommand {
     let checkup = Checkup(directory: try location.resolve().path, isThorough: !quick, options: options) { finding in
       findings.append(finding)
       if options.json { return try output.line(finding.object) }
-      let label = finding.result.rawValue.padded(to: 4)
-      try output.line("\(label)  \(finding.check.padded(to: 8))  \(SafeText.line(finding.text))", hangingBy: 16)
-      if let hint = finding.hint.map(QuotedCommands.own.completed) {
-        try output.line("                hint: \(SafeText.line(hint))", hangingBy: 16)
-      }
+      if !output.isBrief { try FindingsText.write(finding, to: output) }
     }
-    try checkup.run(location)
+    // The brief form begins with the answer, so it waits for the last check.
+    let isHeldBack = output.isBrief && !options.json
+    do { try checkup.run(location) } catch  where isHeldBack {
+      for finding in findings { try FindingsText.write(finding, to: output) }
+      throw error
+    }
+    if isHeldBack { try FindingsText.writeBrief(findings, to: output) }
     try output.flush()
     let status = findings.status
     if status != .success { throw ExitCode(status.rawValue) }
   }
-}
-
-extension String {
-  fileprivate func padded(to width: Int) -> String { self + String(repeating: " ", count: max(0, width - count)) }
 }

@@ -7,7 +7,7 @@ import ToolKit
 
 struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Show the node's keys, the members, and what the node is waiting for.")
+    commandName: "status", abstract: "Show whether the node is well, its members, and what it is waiting for.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -65,6 +65,8 @@ struct StatusCommand: ParsableCommand {
       let output = Output.standard()
       if options.json {
         try output.line(report.object(options))
+      } else if output.isBrief {
+        try report.writeBrief(to: output, options)
       } else {
         try report.write(to: output, options)
       }

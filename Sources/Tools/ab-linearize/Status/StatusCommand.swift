@@ -2,7 +2,9 @@ import ArgumentParser
 import Autobase
 import ByteCoding
 import Corestore
+import GraphDrawing
 import Hypercore
+import RegistryNode
 import ToolKit
 
 struct StatusCommand: ParsableCommand {
@@ -47,19 +49,33 @@ struct StatusCommand: ParsableCommand {
       }
       let logs = try OpenLogs(sources, in: opened?.store)
       let told = try logs.naming { try logs.read { try ToldStatus(logs) } }
-      return try write(told.status, [:], told.unknown)
+      return try write(told.status, [:], told.unknown) { (logs.names, nil) }
     }
     // Create the watcher before the first look, so that it does not miss a commit in between.
     let directory = try sources.location.resolve().path
     let watcher = waitIndexed || waitSynced ? StoreWatcher(directory: directory) : nil
     let status = try watcher.map { try wait(store, $0) } ?? look(store)
-    try write(status, lastSeen(status, store), MoreWait.disk(directory))
+    try write(status, lastSeen(status, store), MoreWait.disk(directory)) {
+      let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: Self.answerMilliseconds)
+      return (try WriterNames(store), answer.status)
+    }
   }
 
-  private func write(_ status: AutobaseStatus, _ lastSeen: [Fixed32: UInt64], _ more: [MoreWait]) throws {
+  /// How long the store's node may take to say which writers are up.
+  private static let answerMilliseconds: Int32 = 2_000
+
+  /// - Parameter writers: finds the writers' names, and asks the running node. Only the brief form needs that.
+  private func write(
+    _ status: AutobaseStatus, _ lastSeen: [Fixed32: UInt64], _ more: [MoreWait],
+    writers: () throws -> (names: WriterNames, live: LiveStatus?)
+  ) throws {
     let output = Output.standard()
     if options.json {
       try output.line(StatusRecord(options).json(status, lastSeen, more))
+    } else if output.isBrief {
+      let (known, live) = try writers()
+      let names = known.drawn(status.writers.map(\.key) + status.indexers, hex: options.hex)
+      try BriefStatusText(status, lastSeen, more, names: names, live: live).write(to: output)
     } else {
       try StatusText(status, lastSeen, more, options).write(to: output)
     }

@@ -76,22 +76,27 @@ struct StatusText {
   }
 
   private func describe(_ writer: AutobaseStatus.Writer) -> String {
-    var words: [String] = []
-    if writer.isLocal { words.append("local") }
-    if writer.isActiveIndexer {
-      words.append("indexer")
-    } else if writer.isPendingIndexer {
-      words.append("pending indexer")
-    } else if let member = writer.member {
-      words.append(member.isRemoved ? "removed" : "writer")
-    } else {
-      words.append("stranger")
-    }
+    var words = writer.isLocal ? ["local", writer.role] : [writer.role]
     if writer.isHead { words.append("head") }
-    if writer.hasConflict { words.append("conflict") }
-    if writer.isFrozen { words.append("frozen at block \(writer.orderedLength)") }
-    if let missing = writer.missing { words.append("waits for \(names(missing))") }
-    return words.joined(separator: ", ")
+    return (words + writer.troubles(names)).joined(separator: ", ")
+  }
+}
+
+extension AutobaseStatus.Writer {
+  var role: String {
+    if isActiveIndexer { return "indexer" }
+    if isPendingIndexer { return "pending indexer" }
+    guard let member else { return "stranger" }
+    return member.isRemoved ? "removed" : "writer"
+  }
+
+  /// Why the writer's log is not read further.
+  func troubles(_ names: NodeNames) -> [String] {
+    var words: [String] = []
+    if hasConflict { words.append("conflict") }
+    if isFrozen { words.append("frozen at block \(orderedLength)") }
+    if let missing { words.append("waits for \(names(missing))") }
+    return words
   }
 }
 

@@ -114,7 +114,7 @@ struct Checkup {
     // The check of the registry reports a store that has none, or whose registry cannot be opened.
     guard let size = try? store.read({ try RegistryNode(store).historySize() }), size.isNotable else { return nil }
     let text = QuotedCommands.own.completed(size.advice())
-    return isShort ? .warn("history", text) : .ok("history", text)
+    return Finding(check: "history", result: isShort ? .warn : .ok, text: text, isNotice: true)
   }
 
   // MARK: Logs

@@ -11,6 +11,12 @@ struct Finding {
   var text: String
   var hint: String?
   var status = ExitStatus.success
+  /// The text with short names instead of keys; nil if it names no node.
+  var briefText: String?
+  /// Whether the brief form shows the finding even if it is `ok`, since it tells of a wait or gives advice.
+  var isNotice = false
+  /// The health of the node; only the finding `verdict` has it.
+  var health: HealthSummary?
 
   static func ok(_ check: String, _ text: String) -> Finding { Finding(check: check, result: .ok, text: text) }
 

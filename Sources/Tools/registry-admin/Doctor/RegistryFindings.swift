@@ -9,7 +9,16 @@ struct RegistryFindings {
   let report: NodeReport
   let options: OutputOptions
 
-  var all: [Finding] { database + waits + members + backups + protections + release + [verdict] }
+  var all: [Finding] {
+    let names = report.nodes.shortNames(options)
+    var verdict = verdict
+    verdict.health = report.summary(names)
+    return (database + waits + members + backups + protections + release + [verdict]).map { finding in
+      var finding = finding
+      finding.briefText = names.shortened(finding.text)
+      return finding
+    }
+  }
 
   private var database: [Finding] {
     guard let definition = report.schema.own else { return [] }
@@ -28,7 +37,7 @@ struct RegistryFindings {
     return report.shownWaits.map { wait in
       Finding(
         check: report.schema.noun, result: wait.isLasting ? .warn : .ok,
-        text: "waits for \(report.nodes.beside(wait.text))")
+        text: "waits for \(report.nodes.beside(wait.text))", isNotice: true)
     }
   }
 

@@ -14,7 +14,9 @@ struct KnownNodes {
   let isMeasured: Bool
   private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
+  private var addresses: [Fixed32: String] = [:]
   private let writers: [Fixed32]
+  private let removed: Set<Fixed32>
   /// Includes the node's own name before it has written a card.
   let storedNames: [Fixed32: String]
   private let localKey: Fixed32?
@@ -25,9 +27,12 @@ struct KnownNodes {
     (localKey, self.live) = (node.localKey, live)
     isMeasured = live?.nodes != nil
     (writers, storedNames) = (try node.base.writers(), try StoredNodeNames.all(of: node))
+    // Members can be unreadable while blocks are missing. A removed one then only shares its name with its successor.
+    removed = Set(((try? node.members()) ?? []).filter(\.member.isRemoved).map(\.key))
     for writer in writers {
       guard let card = try node.card(of: writer) else { continue }
       names.add(card)
+      addresses[writer] = card.contact?.addresses.first
       nodes[writer] = LiveStatus.Node(key: writer, card: card)
     }
     for var node in live?.nodes ?? [] {
@@ -39,6 +44,18 @@ struct KnownNodes {
 
   /// A text with the names of nodes after their keys.
   func beside(_ text: String) -> String { names.beside(text) }
+
+  func shortNames(_ options: OutputOptions) -> ShortNames {
+    let known = Set(writers + nodes.keys + storedNames.keys).map { key in
+      var node = nodes[key] ?? LiveStatus.Node(key: key, card: nil)
+      node.name = node.name ?? storedNames[key]
+      return node
+    }
+    return ShortNames(known, removed: removed, options)
+  }
+
+  /// The first address in a member's last heartbeat; nil if it advertises none.
+  func address(_ key: Fixed32) -> String? { addresses[key] }
 
   /// The name of a node; nil when it sent none.
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }

@@ -100,6 +100,7 @@ struct Membership {
   private func report(_ plan: Plan, _ verdict: Verdict?, _ live: LiveStatus?) throws {
     let output = Output.standard()
     let key = plan.nodes.beside(options.text(plan.key))
+    let names = plan.nodes.shortNames(options)
     let words = words(plan, key)
     let access = try change == .remove ? RemainingAccess(of: plan.key, in: location, live) : nil
     if options.json {
@@ -111,14 +112,15 @@ struct Membership {
       object["remainingAccess"] = access?.json
       try output.line(.object(object))
     } else if !plan.isNeeded {
-      try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")")
+      try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")", naming: names)
     } else if let verdict {
-      try output.line(verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:")
+      try output.line(
+        verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:", naming: names)
       if !verdict.isFinal {
-        try output.line(startsNode ? "it waits for the other indexers" : plan.nodes.beside(verdict.wait))
+        try output.line(startsNode ? "it waits for the other indexers" : plan.nodes.beside(verdict.wait), naming: names)
       }
     } else {
-      try output.line("would \(words.deed)")
+      try output.line("would \(words.deed)", naming: names)
     }
     try output.flush()
     for warning in plan.roomWarnings { Messages.warning(warning) }

@@ -12,9 +12,9 @@ extension RecoverQuorumCommand {
   func report(_ plan: Plan, _ result: (verdict: Verdict, viewKey: Fixed32)?) throws {
     let output = Output.standard()
     if options.json {
-      func names(_ keys: [Fixed32]) -> JSON { .array(keys.map { .string(options.text($0)) }) }
+      func list(_ keys: [Fixed32]) -> JSON { .array(keys.map { .string(options.text($0)) }) }
       try output.line([
-        "operation": "recover-quorum", "lost": names(plan.lost), "indexers": names(plan.replacement?.indexers ?? []),
+        "operation": "recover-quorum", "lost": list(plan.lost), "indexers": list(plan.replacement?.indexers ?? []),
         "appended": .bool(result != nil), "final": result.map { .bool($0.verdict.isFinal) } ?? .null,
         "dryRun": .bool(isDryRun), "safe": .bool(plan.refusal == nil),
         "oldViewKey": .string(options.text(plan.viewKey)),
@@ -23,22 +23,26 @@ extension RecoverQuorumCommand {
       ])
       return try output.flush()
     }
+    let names = plan.evidence.nodes.shortNames(options)
     let lost = plan.lost.map { text($0, plan) }.joined(separator: ", ")
     guard let replacement = plan.replacement else {
-      try output.line("The \(plan.noun) already decides without \(lost).")
+      try output.line("The \(plan.noun) already decides without \(lost).", naming: names)
       try output.flush()
       return try hintAtRemoval(plan)
     }
     try Quorum.write(plan.stages, plan.evidence, options, to: output)
     if let result {
-      try output.line("The \(plan.noun) continues without \(lost).")
-      if !result.verdict.isFinal { try output.line(plan.evidence.nodes.beside("It \(result.verdict.wait).")) }
+      try output.line("The \(plan.noun) continues without \(lost).", naming: names)
+      if !result.verdict.isFinal {
+        let opening = output.isBrief ? "The change is not final yet:" : "It"
+        try output.line(plan.evidence.nodes.beside("\(opening) \(result.verdict.wait)."), naming: names)
+      }
       try output.line(
         "The database view key is now \(options.text(result.viewKey)). "
-          + "Readers with --base follow; JavaScript readers of the old view key get nothing new.")
+          + "Readers with --base follow; JavaScript readers of the old view key get nothing new.", naming: names)
     } else if !lost.isEmpty {
-      try output.line("would continue without \(lost):")
-      try tell(plan, to: output)
+      try output.line("would continue without \(lost):", naming: names)
+      try tell(plan, names, to: output)
     }
     try output.flush()
     guard result != nil else { return }
@@ -74,7 +78,7 @@ extension RecoverQuorumCommand {
     }
   }
 
-  private func tell(_ plan: Plan, to output: Output) throws {
+  private func tell(_ plan: Plan, _ names: ShortNames, to output: Output) throws {
     var table = Table()
     let entries = plan.entryCount.map { $0 == 1 ? "the only entry" : "all \($0) entries" } ?? "all records"
     let open = plan.status.tipLength
@@ -84,8 +88,9 @@ extension RecoverQuorumCommand {
         + (open == 0 ? "" : "; the order of the newest \(counted(open, "change")) may still change"))
     for key in plan.lost {
       let length = plan.status.writers.first { $0.key == key }?.length ?? 0
+      let who = output.isBrief ? names[key] : text(key, plan)
       table.add(
-        "given up", "what \(text(key, plan)) wrote after block \(length) of its log and sent to no remaining node")
+        "given up", "what \(who) wrote after block \(length) of its log and sent to no remaining node")
     }
     if plan.hasGrants { table.add("check", "`registry-admin grants`, since what is given up may include revocations") }
     table.add("changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get nothing new")

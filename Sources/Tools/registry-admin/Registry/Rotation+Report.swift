@@ -7,10 +7,10 @@ extension RotateCommand {
   func report(_ plan: Plan, _ verdict: Verdict?, _ access: RemainingAccess) throws {
     let output = Output.standard()
     if options.json {
-      let names = [plan.lost, plan.new].map { plan.evidence.nodes.name($0).map { JSON.string($0) } ?? .null }
+      let given = [plan.lost, plan.new].map { plan.evidence.nodes.name($0).map { JSON.string($0) } ?? .null }
       try output.line([
         "operation": "rotate", "lost": .string(options.text(plan.lost)), "new": .string(options.text(plan.new)),
-        "lostName": names[0], "newName": names[1], "appended": .bool(verdict != nil),
+        "lostName": given[0], "newName": given[1], "appended": .bool(verdict != nil),
         "final": plan.isDone ? .bool(plan.isFinal) : verdict.map { .bool($0.isFinal) } ?? .null,
         "dryRun": .bool(isDryRun),
         "safe": .bool(plan.refusal == nil), "quorum": .array(plan.stages.map { $0.object(options) }),
@@ -18,30 +18,32 @@ extension RotateCommand {
       ])
       return try output.flush()
     }
+    let names = plan.evidence.nodes.shortNames(options)
     let (lost, new) = (text(plan.lost, plan), text(plan.new, plan))
     if plan.isDone {
       try output.line(
         plan.isFinal
           ? "\(new) has already taken the place of \(lost)" + (plan.isPlain ? ", without a vote" : "")
-          : "The replacement of \(lost) by \(new) is already recorded, but not final yet.")
+          : "The replacement of \(lost) by \(new) is already recorded, but not final yet.", naming: names)
       return try output.flush()
     }
     try Quorum.write(plan.stages, plan.evidence, options, new: plan.new, to: output)
     if let verdict {
       if verdict.isFinal {
-        try output.line("Successfully replaced the writer \(lost) by \(new).")
+        try output.line("Successfully replaced the writer \(lost) by \(new).", naming: names)
         try output.line(
           plan.isPlain
             ? "Like the old one, the new node has no vote."
             : plan.isKnown
               ? "The new node is an indexer; the database view key changes."
-              : "The new node becomes an indexer by itself once it has caught up; the database view key then changes.")
+              : "The new node becomes an indexer by itself once it has caught up; the database view key then changes.",
+          naming: names)
       } else {
-        try output.line("The replacement of \(lost) by \(new) is recorded, but not in effect yet:")
-        try output.line(plan.evidence.nodes.beside(verdict.wait))
+        try output.line("The replacement of \(lost) by \(new) is recorded, but not in effect yet:", naming: names)
+        try output.line(plan.evidence.nodes.beside(verdict.wait), naming: names)
       }
     } else if plan.refusal == nil {
-      try output.line("would replace writer \(lost) by \(new)")
+      try output.line("would replace writer \(lost) by \(new)", naming: names)
     }
     try output.flush()
     if plan.refusal == nil, plan.evidence.nodes.isMeasured, !plan.evidence.isMeasuredUp(plan.new) {

@@ -172,6 +172,7 @@ struct StartCommand: ParsableCommand {
     for server in servers {
       table.add("address", server.firstIndex(of: "@").map { String(server[$0...].dropFirst()) } ?? "dht")
     }
+    for server in servers { table.add("server", server) }
     if let web { table.add("http", web) }
     if let path = node.logPath { table.add("log", path) }
     try table.write(to: output)

@@ -1,0 +1,58 @@
+import ToolKit
+
+/// The findings of `doctor` for people.
+enum FindingsText {
+  /// The columns before the text of a finding.
+  private static let indent = 16
+
+  static func write(_ finding: Finding, to output: Output) throws {
+    let text = output.isBrief ? finding.briefText ?? finding.text : finding.text
+    let label = padded(finding.result.rawValue, to: 4) + "  " + padded(finding.check, to: 8)
+    let tone: Tone? = finding.result == .fail ? .problem : finding.result == .warn ? .warning : nil
+    try output.line("\(label)  \(SafeText.line(text))", tone: tone, hangingBy: indent)
+    guard let hint = finding.hint.map(QuotedCommands.own.completed) else { return }
+    try output.line(padded("", to: indent) + "hint: \(SafeText.line(hint))", hangingBy: indent)
+  }
+
+  /// Writes the answer first, then the findings that ask for something, and of the other checks only the names.
+  static func writeBrief(_ findings: [Finding], to output: Output) throws {
+    let (line, tone) = answer(findings)
+    try output.line(line, tone: tone)
+    try output.line()
+    let notable = [.fail, .warn].flatMap { result in findings.filter { $0.result == result } }
+    for finding in notable + findings.filter({ $0.result == .ok && $0.isNotice }) { try write(finding, to: output) }
+    let passed = checks(of: findings).filter { check in !notable.contains { $0.check == check } && check != "verdict" }
+    guard !passed.isEmpty else { return }
+    try output.line("ok    " + passed.joined(separator: ", "), hangingBy: 6)
+    try output.line("      (--full shows what each of these has found)")
+  }
+
+  /// The first line. It begins with "Problem" if a check has failed, or if `status --check` would fail.
+  private static func answer(_ findings: [Finding]) -> (line: String, tone: Tone?) {
+    let failed = checks(of: findings.filter { $0.result == .fail })
+    guard failed.isEmpty else {
+      return (
+        "Problem: \(counted(failed.count, "check has", "checks have")) failed: \(listed(failed, "and")).", .problem
+      )
+    }
+    let warnings = findings.filter { $0.result == .warn }
+    guard var health = findings.compactMap(\.health).first else {
+      // The checks have ended before the node's health, and the last warning says why.
+      return ("Problem: \(warnings.last?.text ?? "the store could not be checked").", .problem)
+    }
+    if health.hasProblem { return (health.line, .problem) }
+    guard !warnings.isEmpty else { return ("\(health.judgment): all checks have passed.", nil) }
+    health.hasWarnings = true
+    return (health.line, .warning)
+  }
+
+  /// The names of the checks, each once.
+  private static func checks(of findings: [Finding]) -> [String] {
+    var seen: Set<String> = []
+    return findings.map(\.check).filter { seen.insert($0).inserted }
+  }
+
+  private static func padded(_ text: String, to width: Int) -> String {
+    text + String(repeating: " ", count: max(0, width - text.count))
+  }
+}
