@@ -21,6 +21,8 @@ struct Setup {
   var founding: FoundingOptions
   var listen: [ListenAddress]
   var purpose = Purpose.initialize
+  /// The start that needs the store, if any.
+  var attempt: StartAttempt?
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
@@ -41,7 +43,7 @@ struct Setup {
     let folder = try location.resolve().path
     let isEmpty = ["/store.db", "/secrets/seed"].allSatisfy { access(folder + $0, F_OK) != 0 && errno == ENOENT }
     if needsDatabase, isEmpty { throw Self.noDatabase(in: folder) }
-    let store = try location.open(create: true)
+    let store = try openStore()
     let isNew = try !RegistryNode.hasRegistry(store)
     // A store that has kept its secrets creates nothing: the node waits for its peers to send the database back.
     if needsDatabase, isNew, try !store.hasEarlierPrimaryKey() { throw Self.noDatabase(in: folder) }
@@ -128,6 +130,13 @@ struct Setup {
     {
       Messages.hint("run this on an indexer: `\(command)`")
     }
+  }
+
+  private func openStore() throws -> Corestore {
+    if let attempt { return try attempt.openStore() }
+    // A start leaves the wait for a cluster to `run`, and takes the store back only if that wait has left it empty.
+    let waitsForCluster = purpose == .run && founding.cluster.isGiven
+    return try waitsForCluster ? location.open(create: true) : TentativeStore.claim(location)
   }
 
   private static func noDatabase(in folder: String) -> ToolError {

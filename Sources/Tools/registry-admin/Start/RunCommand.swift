@@ -130,8 +130,10 @@ struct RunCommand: ParsableCommand {
       + founding.cluster.arguments + serverOptions
   }
 
-  func setUp(for purpose: Setup.Purpose) throws {
-    try Setup(location: location, options: options, founding: founding, listen: listen, purpose: purpose).perform()
+  func setUp(for purpose: Setup.Purpose, in attempt: StartAttempt? = nil) throws {
+    let setup = Setup(
+      location: location, options: options, founding: founding, listen: listen, purpose: purpose, attempt: attempt)
+    try setup.perform()
   }
 
   /// - Parameter known: the names of options whose change the user is told of anyway.

@@ -15,6 +15,8 @@ final class StartAttempt {
   /// The length of the node's log before the node was launched, if this attempt has created the database.
   private var lengthAtLaunch: UInt64?
   private var hasLaunched = false
+  /// Whether ``openStore()`` has created the store.
+  private var hasCreatedStore = false
   private let location: StoreLocation
   private let directory: String
   private let lock: Int32
@@ -67,21 +69,41 @@ final class StartAttempt {
     }
   }
 
-  deinit { close(lock) }
+  deinit {
+    tentative.unmark()
+    close(lock)
+  }
+
+  /// Opens the store, and notes whether this attempt creates it.
+  func openStore() throws -> Corestore {
+    // The mark comes first, so a command that creates the store at the same moment finds the mark and removes it.
+    tentative.mark()
+    hasCreatedStore = !hasStore
+    return try location.open(create: true)
+  }
 
   /// Notes that the node is about to run.
   func willLaunch() throws {
     hasLaunched = true
-    guard isNewStore else { return }
+    guard hasCreatedStore else { return }
     lengthAtLaunch = try location.readDatabase { try RegistryNode($0).base.local?.length } ?? nil
   }
 
   /// Removes what this attempt has created, unless somebody else may have used it.
   func takeBack() {
-    guard isNewStore, NodeLock.holder(directory: directory) == nil, isUnused else { return }
-    let own = (Folder.names(in: directory) ?? []).filter { name in
-      !oldNames.contains(name) && (Self.ownNames.contains(name) || Self.ownPrefixes.contains(where: name.hasPrefix))
+    tentative.whileLocked {
+      let mayRemove = hasCreatedStore ? tentative.isMarked && isUnused : !hasStore
+      if mayRemove, NodeLock.holder(directory: directory) == nil { removeOwnFiles() }
     }
+  }
+
+  private func removeOwnFiles() {
+    let own = (Folder.names(in: directory) ?? []).filter { name in
+      let isOfNode = Self.ownNames.contains(name) || Self.ownPrefixes.contains(where: name.hasPrefix)
+      let isOfOtherStore = !hasCreatedStore && Self.isOfStore(name)
+      return isOfNode && !isOfOtherStore && !oldNames.contains(name)
+    }
+    tentative.unmark()
     // The log is the lock, so it goes last.
     let log = NodeLog(directory: directory).path
     let paths = own.map { directory + "/" + $0 }
@@ -90,7 +112,12 @@ final class StartAttempt {
     if own.contains("store.db") { Messages.note("removed the new, unused store in \(directory)") }
   }
 
-  private var isNewStore: Bool { !oldNames.contains { $0 == "secrets" || $0.hasPrefix("store.db") } }
+  private var tentative: TentativeStore { TentativeStore(directory: directory) }
+
+  /// A folder that cannot be read may have a store.
+  private var hasStore: Bool { Folder.names(in: directory)?.contains(where: Self.isOfStore) ?? true }
+
+  private static func isOfStore(_ name: String) -> Bool { name == "secrets" || name.hasPrefix("store.db") }
 
   /// Whether the store holds nothing, or only a database that this attempt has created and that nobody has written to.
   private var isUnused: Bool {

@@ -101,7 +101,7 @@ struct StartCommand: ParsableCommand {
     let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
     let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
     attempt.isJoining = command.founding.isInvited
-    if waitsForCluster { _ = try command.location.open(create: true) } else { try command.setUp(for: .start) }
+    if waitsForCluster { _ = try attempt.openStore() } else { try command.setUp(for: .start, in: attempt) }
 
     if let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience) {
       try saved.requireSame(as: running)
