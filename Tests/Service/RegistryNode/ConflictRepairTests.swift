@@ -63,6 +63,22 @@ import Testing
       }
     }
 
+    /// A write with so few different values that they often coincide.
+    func narrowWrite() -> (String, JSON) {
+      let id = JSON.integer(Int64(1 + below(2)))
+      let total = JSON.integer(Int64(below(3)))
+      let label = JSON.integer(Int64(below(2)))
+      let sum: JSON = ["add": .integer(below(2) == 0 ? 1 : -1)]
+      return switch below(16) {
+      case 0: ("delete-row", ["id": id])
+      case 1...4: ("put-row", ["id": id, "total": total, "label": label])
+      case 5...7: ("patch-row", ["id": id, "total": total])
+      case 8: ("patch-row", ["id": id, "label": label])
+      case 9: ("patch-row", ["id": id, "total": sum, "label": label])
+      default: ("patch-row", ["id": id, "total": sum])
+      }
+    }
+
     func meet() throws {
       try cluster.split()
       cluster.connectAll()
@@ -112,6 +128,58 @@ import Testing
       repairedCount += try partitionAndRepair(seed: seed)
     }
     #expect(repairedCount > 20)
+  }
+
+  @Test func aSecondRunBringsNothingBackAndLaterWorkStays() throws {
+    var repairedCount = 0
+    // With seed 48, a repaired sum makes a record equal to one that was deleted before.
+    for seed: UInt64 in [6, 7, 8, 12, 13, 14, 48] { repairedCount += try repairTwice(seed: seed) }
+    #expect(repairedCount > 20)
+  }
+
+  /// - Returns: how many conflicts were repaired.
+  private func repairTwice(seed: UInt64) throws -> Int {
+    let sites = try Sites(seed: seed)
+    let cluster = sites.cluster
+    func conflict(of request: JSON) -> JSON { request["changes"]?[0]?["repairs"] ?? .null }
+    for round in 0..<4 {
+      try cluster.split()
+      // In the other rounds, each site is alone, so a winner can lose in turn.
+      if round % 2 == 0 { cluster.connect(round % 3, (round + 1) % 3) }
+      for _ in 0..<12 {
+        cluster.call(at: sites.below(3), [sites.narrowWrite()])
+        try cluster.run(UInt64(sites.below(30)))
+      }
+      try sites.meet()
+
+      // The labels that later work has changed, also away and back.
+      var laterLabels: [JSON: JSON] = [:]
+      for _ in 0..<sites.below(5) {
+        let (method, request) = sites.narrowWrite()
+        let id = request["id"] ?? .null
+        let before = sites.row(id)["label"]
+        cluster.call(at: 0, [(method, request)])
+        try cluster.settle()
+        let after = sites.row(id)["label"]
+        if before != after { laterLabels[id] = after ?? .null }
+      }
+
+      let requests = try sites.advice(at: round % 3).requests
+      let answers = sites.send(requests, at: round % 3)
+      try cluster.settle()
+      for (id, label) in laterLabels { #expect((sites.row(id)["label"] ?? .null) == label, "seed \(seed)") }
+
+      // Only a refused write that its own condition has refused again gets another request.
+      let all = try sites.conflicts(at: 0)
+      let refusedIDs = Set(all.filter { $0["kind"] == "refused" }.map { $0["id"] ?? .null })
+      let failedIDs = Set(zip(requests, answers).filter { $1.string != nil }.map { conflict(of: $0.0) })
+      #expect(failedIDs.isSubset(of: refusedIDs), "seed \(seed)")
+      for number in 0..<3 {
+        let requestedIDs = Set(try sites.advice(at: number).requests.map { conflict(of: $0) })
+        #expect(requestedIDs.isSubset(of: failedIDs), "seed \(seed), round \(round)")
+      }
+    }
+    return try sites.conflicts(at: 0).count { $0["state"] == "repaired" }
   }
 
   /// - Returns: how many conflicts were repaired.

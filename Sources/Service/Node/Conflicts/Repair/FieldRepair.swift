@@ -5,7 +5,7 @@ import JSON
 
 /// The patch that brings the overwritten fields of a lost write back into a record, and spares later work.
 ///
-/// A lost sum comes back as a sum. Any other field comes back only if it still has the value that the winner gave it.
+/// A lost sum comes back as a sum. Any other field comes back only if it has kept the value that the winner gave it.
 struct FieldRepair {
   let patch: Change
   let result: Value
@@ -14,10 +14,11 @@ struct FieldRepair {
 
   /// - Parameters:
   ///   - paths: the parts of the record that the lost write should get back.
-  ///   - baseline: the record without later work; nil if only sums may come back.
+  ///   - isUntouched: whether a part of the record is still as the winner left it.
   /// - Throws: ``RepairAdvice/Reason``.
   init(
-    of lost: RecordEffect, at paths: [FieldPath], in record: Value, baseline: JSON?, _ collection: RecordCollection
+    of lost: RecordEffect, at paths: [FieldPath], in record: Value, _ collection: RecordCollection,
+    isUntouched: (FieldPath) -> Bool
   ) throws {
     let present = try collection.storedJSON(record)
     var request = try collection.keyJSON(record).object ?? JSONObject()
@@ -31,7 +32,7 @@ struct FieldRepair {
         hasSum = true
       } else if present.member(at: path) == lost.after.member(at: path) {
         continue
-      } else if let baseline, present.member(at: path) == baseline.member(at: path) {
+      } else if isUntouched(path) {
         restored.append(path)
       } else if !spared.contains(field) {
         spared.append(field)

@@ -6,7 +6,8 @@ import JSON
 /// Turns open conflicts into requests of the method `write`, one for each conflict (docs/reference/conflicts.md).
 ///
 /// Each request is made for the records as the requests before it leave them. So all requests hold if they are sent in this
-/// order, and none erases work that came after the lost write was lost.
+/// order, and none erases work that came after the lost write was lost. Later work is known from the order, never from a
+/// comparison of values, so a conflict that gets no request now gets none after the other requests were sent.
 package struct RepairRequests {
   private typealias Reason = RepairAdvice.Reason
 
@@ -14,10 +15,10 @@ package struct RepairRequests {
   package private(set) var missing: [ConflictPosition] = []
   private let finder: ConflictFinder
   private let untrackedLength: UInt64
-  private var marks: ArraySlice<ConflictMark>
+  private var queue: RepairQueue
   /// The records that the requests so far change, as those requests leave them. An inner nil stands for a deletion.
   private var expected: [[UInt8]: Value?] = [:]
-  private let later: LaterWrites
+  private var later: LaterWrites
   private let related: RelatedConflicts
 
   private var view: DatabaseView { finder.cache.order.view }
@@ -32,25 +33,21 @@ package struct RepairRequests {
     self.finder = finder
     self.untrackedLength = untrackedLength
     let sorted = marks.sorted { $0.rank < $1.rank }
-    let related = try RelatedConflicts(known, around: marks, finder)
+    let related = RelatedConflicts(known, around: marks, finder)
     self.related = related
     later = try LaterWrites(after: related.withCompanions(sorted), among: known, finder)
-    // A winner may have lost in turn. Its repair comes first, since an earlier repair expects the values of that winner.
-    let replaced = sorted.filter { $0.kind == .replaced }.sorted { first, second in
-      (first.place, first.winner?.number ?? 0) > (second.place, second.winner?.number ?? 0)
-    }
-    // A refused write that holds now would count as later work for a replaced one, so the refused writes come last.
-    self.marks = (replaced + sorted.filter { $0.kind == .refused })[...]
+    queue = RepairQueue(sorted)
   }
 
-  package var isAtEnd: Bool { marks.isEmpty }
+  package var isAtEnd: Bool { queue.isEmpty }
 
   /// The next conflict, and what can be done about it.
   package mutating func next() throws -> (conflict: Conflict, advice: RepairAdvice)? {
-    while let mark = marks.popFirst() {
+    while let mark = queue.next() {
       if mark.place >= later.completeFrom, let conflict = try finder.conflict(at: mark),
         let advice = try ifStored({ try advise(on: conflict) })
       {
+        if queue.postpones(mark, after: advice) { continue }
         return (conflict, advice)
       }
       missing.append(mark.position)
@@ -106,6 +103,14 @@ package struct RepairRequests {
     if try isInTrash || versions.has(name) { throw Reason.modelWithVersions }
   }
 
+  /// Notes what a change in a request will make of its record.
+  private mutating func expect(_ change: Change, from present: Value?, to result: Value?, _ mark: ConflictMark) throws {
+    try expected[change.target()] = .some(result)
+    let before = try change.collection.storedJSON(present)
+    let after = try change.collection.storedJSON(result)
+    try later.work.expect(change, from: before, to: after, repairing: mark.id)
+  }
+
   // MARK: Replaced writes
 
   private mutating func restore(
@@ -121,19 +126,27 @@ package struct RepairRequests {
     }
     if later.work.hasReusedKey(record.target, after: mark.deciding) { throw Reason.laterWork }
     let paths = Self.lostPaths(of: loser, to: winner, superseded: mark.superseded)
-    if paths.isEmpty, !mark.superseded.isEmpty {
-      // The result of a later lost call contains this write. If that result stays lost, a person may have restored it by hand,
-      // so not even a sum may come back by itself.
-      let contained = RecordEffect.overlap(loser.changed, winner.overwritten).filter(Set(mark.superseded).covers)
-      let record = try collection.storedJSON(present)
-      let isPromised = try contained.contains { try related.successor(of: mark, at: $0, present: record) != .staysLost }
-      throw isPromised ? Reason.superseded : .laterWork
+    let stored = try collection.storedJSON(present)
+    // The result of a later lost call contains these parts of the write. If that result stays lost, a person may have restored
+    // it by hand, so not even a sum may come back by itself.
+    let contained = RecordEffect.overlap(loser.changed, winner.overwritten).filter(Set(mark.superseded).covers)
+    let stillLost = try contained.filter {
+      try related.successor(of: mark, at: $0, present: stored, later.work) == .staysLost
     }
-    let baseline: JSON? = isWinnerLater ? .none : .some(winner.after)
-    let repair = try FieldRepair(of: loser, at: paths, in: present, baseline: baseline, collection)
-    expected[record.target] = .some(.some(repair.result))
+    let repair: FieldRepair
+    do {
+      repair = try FieldRepair(of: loser, at: paths, in: present, collection) { path in
+        let hasWinnersValue = stored.member(at: path) == winner.after.member(at: path)
+        return !isWinnerLater && hasWinnersValue && later.work.isAsLeft(by: mark.deciding, at: path, of: record.target)
+      }
+    } catch Reason.alreadyThere where !contained.isEmpty {
+      throw stillLost.isEmpty ? Reason.superseded : .laterWork
+    }
+    var spared = repair.sparedFields
+    for field in stillLost.compactMap({ $0.first?.text }) where !spared.contains(field) { spared.append(field) }
+    try expect(repair.patch, from: .some(present), to: .some(repair.result), mark)
     let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
-    return (try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), repair.sparedFields)
+    return (try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), spared)
   }
 
   /// Repeats a lost deletion, or brings a deleted record back.
@@ -146,14 +159,18 @@ package struct RepairRequests {
   ) throws -> JSON {
     let collection = record.collection
     let now = try collection.storedJSON(present)
-    let isBack = winner.after.isNull && now == winner.before
+    let deletes = !winner.after.isNull
+    // Also true if a repair has brought the deleted record back, and nothing has changed that record since.
+    let isUntouched = later.work.isAsLeft(by: mark.deciding, at: [], of: record.target)
+    let isBack = !deletes && isUntouched && now == winner.before
     if now.isNull, loser.after.isNull { throw Reason.alreadyThere }
     guard isBack || now == winner.after else { throw Reason.laterWork }
     if now.isNull, later.work.hasDeleted(record.target, after: mark.deciding) { throw Reason.laterWork }
-    let wanted: Value? = try winner.after.isNull ? .some(collection.record(winner.before)) : .none
+    if deletes, !isUntouched { throw Reason.laterWork }
+    let wanted: Value? = try deletes ? .none : .some(collection.record(winner.before))
     let change = Change(restoring: wanted, over: present, in: collection)
     try spareVersions(from: change, over: present)
-    expected[record.target] = .some(wanted)
+    try expect(change, from: present, to: wanted, mark)
     return try Resolution.repair(of: mark.id, by: [change])
   }
 
@@ -194,7 +211,7 @@ package struct RepairRequests {
   /// The changes that send a transaction again with its own conditions. A change that overwrites without looking gets a condition.
   private mutating func resend(_ asked: [Change], _ mark: ConflictMark) throws -> [Change] {
     var changes = asked
-    var results: [[UInt8]: Value?] = [:]
+    var results: [(change: Change, before: Value?, after: Value?)] = []
     var holds = true
     for (index, change) in asked.enumerated() {
       if try hasChanged(change.blindPaths, of: change, since: mark) { throw Reason.laterWork }
@@ -210,9 +227,14 @@ package struct RepairRequests {
       if !change.blindPaths.isEmpty, change.kind != .patch || present != .none {
         changes[index].condition = .init(present)
       }
-      if let result = try changes[index].result(on: present) { results[target] = .some(result) } else { holds = false }
+      if let result = try changes[index].result(on: present) {
+        results.append((change, present, result))
+      } else {
+        holds = false
+      }
     }
-    if holds { expected.merge(results) { $1 } }
+    guard holds else { return changes }
+    for result in results { try expect(result.change, from: result.before, to: result.after, mark) }
     return changes
   }
 
@@ -229,13 +251,9 @@ package struct RepairRequests {
     try view.signed(mark.position.viewLength).get(change.collection, change.value)
   }
 
-  /// Whether later work has changed parts of a record, and they still differ or may differ again after a repair.
+  /// Whether later work has changed parts of a record, even if those have their former values again.
   private func hasChanged(_ paths: [FieldPath], of change: Change, since mark: ConflictMark) throws -> Bool {
-    guard try later.work.hasChanged(paths, of: change.target(), after: mark.deciding) else { return false }
-    if try related.awaitsRepair(change.target(), after: mark) { return true }
-    let then = try change.collection.storedJSON(record(of: change, at: mark))
-    let now = try change.collection.storedJSON(view.get(change.collection, change.value))
-    return paths.contains { then.member(at: $0) != now.member(at: $0) }
+    try later.work.hasChanged(paths, of: change.target(), after: mark.deciding)
   }
 }
 

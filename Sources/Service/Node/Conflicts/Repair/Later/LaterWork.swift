@@ -14,17 +14,39 @@ struct LaterWork {
     var deletion: (write: Write, record: JSON)?
     /// The last write that has given the key to another record than the deleted one.
     var creation: Write?
+    var origins = FieldOrigins()
+
+    mutating func take(_ step: FieldOrigins.Step) {
+      if step.after.isNull, !step.before.isNull { deletion = (step.place, step.before) }
+      if step.before.isNull, !step.after.isNull, step.after != deletion?.record { creation = step.place }
+      origins.take(step)
+    }
   }
+
+  /// The place of the requests that are yet to be sent: after all writes of the order.
+  private static let future = Write(place: .max, number: 0)
 
   private var histories: [[UInt8]: History] = [:]
   /// The refused and ignored writes to those records, whatever the state of their conflicts.
   private var refused: [ConflictID: Write] = [:]
   /// The last write of a caller with each of the ids that ignored writes have.
   private var attempts: [WriteID: Write] = [:]
+  /// The lost write of each known conflict of the kind `replaced`.
+  private var replaced: [ConflictID: Write] = [:]
+  /// The watched conflicts whose lost write is a call of a program.
+  private var lostCalls: Set<ConflictID> = []
+  /// The record after the repair of each of those calls.
+  private var repairedCalls: [ConflictID: JSON] = [:]
+
+  init(among known: [ConflictMark]) {
+    for mark in known where mark.kind == .replaced { replaced[mark.id] = mark.loser }
+  }
 
   mutating func watch(_ conflict: Conflict) throws {
     switch conflict.cause {
-    case .replaced(let record, _, _): histories[record.target] = History()
+    case .replaced(let record, let loser, _):
+      histories[record.target] = History()
+      if loser.write.isProgram { lostCalls.insert(conflict.mark.id) }
     case .refused(let outcome):
       for target in conflict.write.targets { histories[target] = History() }
       if outcome.kind == .ignored, let id = conflict.write.id { attempts[id] = conflict.mark.loser }
@@ -45,14 +67,28 @@ struct LaterWork {
       guard var history = histories[record.target] else { continue }
       for effect in try writes.effects(onRecord: number) {
         add(effect, at: Write(writes, effect.number), to: &history)
+        if let id = effect.write.repaired, lostCalls.contains(id) { repairedCalls[id] = effect.after }
       }
       histories[record.target] = history
     }
   }
 
+  /// Takes a change that a request will make, so that the advice on the next conflicts is the same before and after it is sent.
+  mutating func expect(_ change: Change, from before: JSON, to after: JSON, repairing id: ConflictID) throws {
+    let step = FieldOrigins.Step(
+      before: before, after: after, place: Self.future, isRepair: true, restored: replaced[id],
+      summedFields: change.summedFields)
+    try histories[change.target()]?.take(step)
+    if lostCalls.contains(id) { repairedCalls[id] = after }
+  }
+
   private func add(_ effect: RecordEffect, at place: Write, to history: inout History) {
-    if effect.after.isNull, !effect.before.isNull { history.deletion = (place, effect.before) }
-    if effect.before.isNull, !effect.after.isNull, effect.after != history.deletion?.record { history.creation = place }
+    let restored = effect.write.repaired.flatMap { replaced[$0] }
+    history.take(
+      FieldOrigins.Step(
+        before: effect.before, after: effect.after, place: place, isRepair: effect.write.repaired != nil,
+        restored: restored,
+        summedFields: effect.change?.summedFields ?? []))
     var counted: Write? = place
     if let conflict = effect.write.repaired { counted = refused[conflict] }
     guard let counted else { return }
@@ -64,6 +100,14 @@ struct LaterWork {
     let changed = (histories[target]?.changes ?? [:]).filter { $0.value > write }
     return !RecordEffect.overlap(paths, Array(changed.keys)).isEmpty
   }
+
+  /// Whether a part of a record still has its value from a write. Here, the repairs of other writes count as changes, too.
+  func isAsLeft(by write: Write, at path: FieldPath, of target: [UInt8]) -> Bool {
+    histories[target]?.origins.isAsLeft(by: write, at: path) ?? false
+  }
+
+  /// The record as the repair of a lost call of a program has left it; nil if there is no such repair.
+  func record(afterRepairOfCall id: ConflictID) -> JSON? { repairedCalls[id] }
 
   func hasCreatedOrDeleted(_ target: [UInt8], after write: Write) -> Bool {
     histories[target]?.changes[[]].map { $0 > write } ?? false

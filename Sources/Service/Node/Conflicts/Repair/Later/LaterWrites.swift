@@ -9,7 +9,7 @@ import HypercoreCrypto
 /// The present records do not tell who has changed them, or whether a key was deleted and used again. So this type reads the
 /// order once, from the first conflict to the end, and hands each step to its three parts.
 struct LaterWrites {
-  private(set) var work = LaterWork()
+  var work: LaterWork
   private(set) var unaware = UnawareWrites()
   private(set) var untracked = UntrackedRepairs()
   /// The place after the last part of the order that is not stored. Nothing is certain about a conflict before that place.
@@ -19,6 +19,7 @@ struct LaterWrites {
 
   /// - Parameter known: the marks of other conflicts, which may be those of later writes.
   init(after marks: [ConflictMark], among known: [ConflictMark], _ finder: ConflictFinder) throws {
+    work = LaterWork(among: known + marks)
     for mark in known where mark.kind == .refused { verdicts[mark.loser] = mark.verdict }
     var start: UInt64?
     for mark in marks {
