@@ -112,6 +112,7 @@ let package = Package(
     library("Bytes/CompactEncoding", ["ByteCoding", "JSON"]),
     library("Bytes/IndexEncoder", ["ByteCoding"]),
     library("Bytes/Pipelines"),
+    library("Bytes/Remedies", ["Basics"]),
 
     // Formats: what the files of models hold.
     library("Formats/ModelCard", ["CCmark", "CYaml", "JSON"]),
@@ -194,11 +195,14 @@ let package = Package(
     library("Service/Node/RegistryNode", ["ModelReplicas", "QueryExecutor"]),
     library(
       "Service/Node/NodeServer",
-      ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", "Conflicts", logging, systemPackage]),
+      [
+        "Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", "Conflicts", "Remedies", logging,
+        systemPackage,
+      ]),
     library("Service/Node/NodeAdmin", ["RegistryClient", "RegistryNode", "Conflicts"]),
     library("Service/Node/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
     library("Service/Web/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
-    library("Service/Backups", ["HypercoreArchive", "Models", "NodeAdmin"]),
+    library("Service/Backups", ["HypercoreArchive", "Models", "NodeAdmin", "Remedies"]),
     library("Service/Web/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
     library("Service/Web/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
     library("Service/Web/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
@@ -218,7 +222,8 @@ let package = Package(
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
 
     // Tools, and what they share.
-    library("Tools/Shared/ToolKit", ["Basics", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),
+    library(
+      "Tools/Shared/ToolKit", ["Basics", "Remedies", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),
     library("Tools/Shared/RecordStream", ["JSON", "ByteCoding", "HypercoreCrypto", "ToolKit", argumentParser]),
     library(
       "Tools/Shared/StoreToolKit",

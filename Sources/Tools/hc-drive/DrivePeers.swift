@@ -103,7 +103,7 @@ final class DrivePeers {
       guard error.status == .negative, let pinned, pinned.hasCopies, pin(of: log)?.fork == log.fork else { throw error }
       throw ToolError(
         .temporary, "the nodes that were reached lack files of \(pinned.text), which others have",
-        hint: "`hc-drive versions` tells which nodes have the version")
+        hint: "\(here: "hc-drive versions") tells which nodes have the version")
     }
   }
 

@@ -22,13 +22,13 @@ extension Drive {
     if lost.contains(where: { $0.condition == .damaged || $0.path.hasPrefix(folder) }) {
       Messages.hint(
         isOwn
-          ? "`hc-drive import FOLDER DRIVE` mends it with a good copy from that folder"
-          : "`hc-drive get --peer KEY@ADDRESS DRIVE` fetches it again")
+          ? "\(here: "hc-drive import FOLDER DRIVE") mends it with a good copy from that folder"
+          : "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") fetches it again")
     } else if !lost.isEmpty {
       Messages.hint(
         isOwn
-          ? "`hc-drive import --in-place FOLDER DRIVE` finds files that were moved or touched"
-          : "`hc-drive get --in-place DRIVE -o FOLDER` finds files that were moved or touched; with --peer, it fetches "
+          ? "\(here: "hc-drive import --in-place FOLDER DRIVE") finds files that were moved or touched"
+          : "\(here: "hc-drive get --in-place DRIVE -o FOLDER") finds files that were moved or touched; with --peer, it fetches "
             + "the others")
     }
   }

@@ -75,7 +75,8 @@ struct OpenDrive {
       throw idleNode
         ?? ToolError(
           .negative, "the store does not have the drive \(reference.text)",
-          hint: "`hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))` fetches it; --dht NODES finds peers"
+          hint:
+            "\(here: "hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))") fetches it; --dht NODES finds peers"
         )
     }
     (text, lock, self.model) = (reference.text, nil, model)
@@ -112,10 +113,11 @@ struct OpenDrive {
       if self.peers != nil, let pin = pinned?.version.list, drive.log.fork == pin.fork {
         throw ToolError(
           .temporary, "the nodes do not have the list of files of \(text) yet",
-          hint: "`hc-drive versions` tells which nodes have the version")
+          hint: "\(here: "hc-drive versions") tells which nodes have the version")
       }
       // Not every verb has the option.
-      let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))`" : "--peer KEY@ADDRESS"
+      let remedy =
+        peers == nil ? "\(here: "hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))")" : "--peer KEY@ADDRESS"
       throw idleNode
         ?? ToolError(
           .negative, "the list of files of \(text) is not complete here",
@@ -232,9 +234,11 @@ struct OpenDrive {
     let name = SafeText.word(text)
     if try path == .root || !drive.members(of: path).isEmpty {
       throw ToolError(
-        .negative, "\(path) is a folder", hint: "`hc-drive ls \(name) \(SafeText.word(path.description))` lists it")
+        .negative, "\(path) is a folder",
+        hint: "\(here: "hc-drive ls \(name) \(SafeText.word(path.description))") lists it")
     }
-    throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(name) /` lists all files")
+    throw ToolError(
+      .negative, "the drive has no file \(path)", hint: "\(here: "hc-drive ls -R \(name) /") lists all files")
   }
 }
 

@@ -73,7 +73,7 @@ struct AppendCommand: ParsableCommand {
     if try unlessAbsent({ try Drive.isDrive(target, in: store) }) == true {
       throw ToolError(
         .refused, "\(log.text) is the list of files of a drive, which could not be read after a foreign block",
-        hint: "`hc-drive put DRIVE PATH FILE` adds a file")
+        hint: "\(here: "hc-drive put DRIVE PATH FILE") adds a file")
     }
     try log.rememberNamespace(in: store)
     let output = Output.standard()

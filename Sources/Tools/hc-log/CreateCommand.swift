@@ -34,7 +34,8 @@ struct CreateCommand: ParsableCommand {
       if let known = try name.existing(in: store) {
         if ifMissing, known.keyPair != nil { return known }
         throw ToolError(
-          .refused, "a log is already called \(name.text)", hint: "`hc-log info \(SafeText.word(name.text))` shows it")
+          .refused, "a log is already called \(name.text)",
+          hint: "\(here: "hc-log info \(SafeText.word(name.text))") shows it")
       }
       return try isForced ? folder.get(unwritten: last) : folder.get(name: last)
     }

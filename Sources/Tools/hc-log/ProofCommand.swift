@@ -62,7 +62,7 @@ struct ProofCommand: ParsableCommand {
       guard try log.levelsToHead(from: 2 * index) == 0 else {
         throw ToolError(
           .refused, "only an earlier head proves block \(index): the hashes up to the present head are not stored",
-          hint: "`hc-log replicate` fetches them from a peer that has kept them")
+          hint: "\(here: "hc-log replicate") fetches them from a peer that has kept them")
       }
       let proof = try FullyRemoteProof(key: log.key, prover: log.prover(), block: index) { try log.storedBlock($0) }
       var record = JSONObject([("type", "proof")])
@@ -80,7 +80,7 @@ struct ProofCommand: ParsableCommand {
     guard let line = try reader.next(), let value = try? JSON(parsing: line),
       let bytes = value["proof"]?.string.flatMap({ Hex.decode($0) })
     else {
-      throw ToolError(.usage, "the input is not a proof", hint: "`hc-log proof LOG INDEX` makes one")
+      throw ToolError(.usage, "the input is not a proof", hint: "\(here: "hc-log proof LOG INDEX") makes one")
     }
     let bad = { (reason: String) in ToolError(.integrity, "the proof is not valid: \(reason)") }
     let block: Proof.Block

@@ -15,7 +15,7 @@ extension BeeError: ToolErrorConvertible {
     case .invalidBlock(let sequence, let reason):
       ToolError(
         .integrity, "block \(sequence) of the view is damaged: \(reason)",
-        hint: "`hc-log verify` lists the damage; restore a backup")
+        hint: "\(here: "hc-log verify") lists the damage; restore a backup")
     default: ToolError(.integrity, "\(self)")
     }
   }

@@ -127,11 +127,11 @@ struct CompactCommand: AuditedCommand {
       ToolError(
         .integrity,
         "the stored hashes do not prove block \(block) of \(KeyIdentifier.encode(log)), so no more of them are deleted",
-        hint: "`hc-log verify` shows the damage, and says how to repair it")
+        hint: "\(here: "hc-log verify") shows the damage, and says how to repair it")
     case .lacksBlocks:
       ToolError(
         .temporary, "the node lacks blocks that must stay, so nothing more is deleted",
-        hint: "`registry-admin status --wait-synced` waits for them; a smaller --keep-changes needs fewer")
+        hint: "\(here: "registry-admin status --wait-synced") waits for them; a smaller --keep-changes needs fewer")
     }
   }
 }
@@ -147,10 +147,10 @@ extension CompactCommand: CompactionHost {
     switch caution {
     case .trash(let count, let name):
       Messages.warning("the trash still holds the records and files of \(counted(count, "deletion")), such as \(name)")
-      Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
+      Messages.hint("to erase them, run \(here: "hc-drive trash --empty"), and compact again")
     case .conflicts(let count):
       Messages.warning("the history to delete holds \(counted(count, "conflict")), which this node then cannot show")
-      Messages.hint("to keep the lost writes, first save the output of `ab-linearize conflicts --json`")
+      Messages.hint("to keep the lost writes, first save the output of \(here: "ab-linearize conflicts --json")")
     case .unerased(let collection):
       let (text, remedy) = SchemaDropCommand.unerased(collection)
       Messages.warning(text)

@@ -38,7 +38,7 @@ struct ConfirmCommand: AuditedCommand {
     let keys = try writers.map { try nodes.find($0, options, suits: members.contains) }
     for key in keys where !members.contains(key) {
       throw ToolError(
-        .refused, "\(options.text(key)) is not a writer", hint: "`registry-admin status` lists the writers")
+        .refused, "\(options.text(key)) is not a writer", hint: "\(here: "registry-admin status") lists the writers")
     }
     if try node.isPlainWriter(local) {
       Messages.warning("this node has no vote, so the confirmation holds only here; the others take that of an indexer")

@@ -82,7 +82,7 @@ struct InviteCommand: AuditedCommand {
     }
     Messages.hint(
       "on the new node: `registry-admin start --join INVITATION`; it works once, until "
-        + "\(timeText(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
+        + "\(timeText(milliseconds: item.expiry)) or \(here: "registry-admin invite --withdraw \(item.id)")")
   }
 
   private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {
@@ -90,14 +90,15 @@ struct InviteCommand: AuditedCommand {
     let secret = (try? Invitation(token: text))?.secret
     guard let index = all.items.firstIndex(where: { item in secret.map(item.matches) ?? (item.id == text) }) else {
       throw ToolError(
-        .negative, "this node has no such invitation", hint: "`registry-admin invite --list` shows those that it has")
+        .negative, "this node has no such invitation",
+        hint: "\(here: "registry-admin invite --list") shows those that it has")
     }
     if let user = all.items[index].user, try PendingJoins(node).all().contains(user) {
       try PendingJoins(node).forget(user)
     } else if let user = all.items[index].user {
       throw ToolError(
         .refused, "the invitation is used already",
-        hint: "`registry-admin remove-writer \(options.text(user))` takes that node out")
+        hint: "\(here: "registry-admin remove-writer \(options.text(user))") takes that node out")
     }
     let item = all.items.remove(at: index)
     try all.save()

@@ -35,7 +35,7 @@ struct SchemaDropCommand: AuditedCommand {
     hint: "stop its writers, and begin again, with a new export if you need one")
 
   static func unerased(_ name: String) -> (text: String, remedy: String) {
-    ("the dropped collection \(name) still has records", "`registry-admin schema drop \(name)` deletes them")
+    ("the dropped collection \(name) still has records", "\(here: "registry-admin schema drop \(name)") deletes them")
   }
 
   private struct Plan {
@@ -123,7 +123,7 @@ struct SchemaDropCommand: AuditedCommand {
         "\(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
           + "the writes to \(plan.name) that it has not sent yet will be refused")
     }
-    if !silent.isEmpty { Messages.hint("once it is back, `ab-linearize conflicts` lists such writes") }
+    if !silent.isEmpty { Messages.hint("once it is back, \(here: "ab-linearize conflicts") lists such writes") }
   }
 
   private func state(at text: String, _ node: RegistryNode) throws -> DatabaseView {
@@ -133,7 +133,7 @@ struct SchemaDropCommand: AuditedCommand {
       throw ToolError(
         .refused,
         "this node has no signed state at \(text): it is not signed yet, was compacted, or is of another history",
-        hint: "`hdb-view info` shows the signed length")
+        hint: "\(here: "hdb-view info") shows the signed length")
     }
     return state
   }
@@ -154,6 +154,6 @@ struct SchemaDropCommand: AuditedCommand {
     }
     try output.flush()
     guard let lastLength, plan.change.operation != nil, !options.json else { return }
-    Messages.note("until a compaction, `hdb-view find \(name) --at \(lastLength) --csv` prints its records")
+    Messages.note("until a compaction, \(here: "hdb-view find \(name) --at \(lastLength) --csv") prints its records")
   }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Corestore
 import Glibc
+import NodeServer
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -90,7 +91,7 @@ struct StatusCommand: ParsableCommand {
   private func check(_ report: NodeReport) throws {
     guard isCheck else { return }
     let problems = report.problems
-    for problem in problems { Messages.error(report.nodes.beside(problem.sentence)) }
+    for problem in problems { Messages.error(report.nodes.beside(problem.aimed(from: report.keys.local).sentence)) }
     if !problems.isEmpty { throw ExitCode(ExitStatus.negative.rawValue) }
   }
 
@@ -99,7 +100,8 @@ struct StatusCommand: ParsableCommand {
     return ToolError(
       .temporary, "not \(waitSynced && !report.hasAllOfPeers ? "synced" : "indexed") within \(time)",
       hints: waits.isEmpty
-        ? ["nothing is known to be missing"] : waits.map { "waits for \(report.nodes.beside($0.text))" })
+        ? ["nothing is known to be missing"]
+        : waits.map { "waits for \(report.nodes.beside($0.aimed(from: report.keys.local).text))" })
   }
 }
 

@@ -124,7 +124,7 @@ struct RPCServe: ToolCommand {
       let stage = NodeStage.allCases.first(where: { $0.takes(option) })
     {
       let text = option == "--listen" ? "--listen dht" : option
-      throw ValidationError("\(text) belongs to another stage than --calls-only: give it to `\(stage.command)`")
+      throw ValidationError("\(text) belongs to another stage than --calls-only: give it to \(here: stage.command)")
     }
     if keyFile != nil {
       let ofStore = [
@@ -266,7 +266,7 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "`registry-admin grant NAME` prints a token for all nodes; a new node must first start for this machine alone"
+    "\(here: "registry-admin grant NAME") prints a token for all nodes; a new node must first start for this machine alone"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {

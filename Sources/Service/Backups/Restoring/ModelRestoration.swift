@@ -8,6 +8,7 @@ import Models
 package import Registry
 import RegistryClient
 import RegistryNode
+import Remedies
 import Transport
 
 /// `restore --model`: publishes the versions of a ``SavedModel`` again, with their ids. It only adds, so a run that was
@@ -115,7 +116,7 @@ package struct ModelRestoration {
       guard others.allSatisfy({ $0.presence == .up }) else {
         throw BackupFailure(
           .temporary, "only other nodes have some versions of \(name), and not all of them answer: \(names)",
-          hint: "run this again when `registry-admin status` shows them as up or silent")
+          hint: "run this again when \(here: "registry-admin status") shows them as up or silent")
       }
       reporter.note("the files of versions that only other nodes have were not checked: \(names)")
     }

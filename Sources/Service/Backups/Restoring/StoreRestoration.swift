@@ -5,6 +5,7 @@ package import Corestore
 package import HypercoreArchive
 package import Registry
 package import RegistryNode
+import Remedies
 
 /// Makes a store of a backup file or a snapshot.
 package struct StoreRestoration {
@@ -98,7 +99,8 @@ package struct StoreRestoration {
         if (try? node.settings().stamp()) != nil {
           // No other member can send later removals.
           reporter.warning("grants and retention rules that were removed after the backup are in force again")
-          reporter.hint("check `registry-admin grants` and `registry-admin retention` before you start the node")
+          reporter.hint(
+            "check \(here: "registry-admin grants") and \(here: "registry-admin retention") before you start the node")
         }
         return try describe(Outcome(node: node))
       }

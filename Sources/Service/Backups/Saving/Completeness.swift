@@ -6,6 +6,7 @@ import Hypercore
 import NodeAdmin
 import Registry
 import RegistryNode
+import Remedies
 
 /// What a store lacks of its registry. A backup of it is sound all the same, and only a disaster would show the difference.
 package struct Completeness {
@@ -76,6 +77,6 @@ package struct Completeness {
     }
     guard !hasRecords else { return }
     reporter.warning("the backup lacks records, so a node that is restored from it needs a peer that has them")
-    reporter.hint("back up again when `registry-admin status --wait-synced` has returned")
+    reporter.hint("back up again when \(here: "registry-admin status --wait-synced") has returned")
   }
 }

@@ -3,6 +3,7 @@ import ByteCoding
 import Corestore
 package import HypercoreArchive
 import RegistryNode
+import Remedies
 
 /// Adds a snapshot to a repository, and tends the folder: reads a part back, thins it, and reports what is amiss.
 package final class SnapshotRun {
@@ -59,7 +60,7 @@ package final class SnapshotRun {
         "if this node should have those records, restore them; otherwise move those snapshots away and back up again, "
         + "or give the folder up with `registry-admin backup --discontinue`"
       reporter.warning(text)
-      reporter.hint(remedy)
+      reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
       entry.notice = text + ": " + remedy
     }
     if snapshot.summary?.isEmpty == true, snapshot.flaw == nil {
@@ -114,7 +115,7 @@ package final class SnapshotRun {
     let text = "no disk is mounted at \(entry.mountPoint) any more, so the snapshots of \(path) go to the disk beneath"
     let remedy = "mount it; if it is gone for good, run `registry-admin backup --discontinue`, and back up again"
     reporter.warning(text)
-    reporter.hint(remedy)
+    reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
     return text + ": " + remedy
   }
 

@@ -5,6 +5,7 @@ package import HypercoreCrypto
 import JSON
 import Pipelines
 import RegistryNode
+import Remedies
 package import Transport
 
 /// # NodeServer
@@ -152,7 +153,8 @@ package final class NodeServer: @unchecked Sendable {
       RPCRelay(
         to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
         onMiss: { [reporter, directory = host?.directory ?? ""] in
-          reporter.refused("callers are sent away: they need \(NodeStage.calls.absence(in: directory))")
+          let absence = QuotedCommand.aimingAll(in: NodeStage.calls.absence(in: directory), at: .here)
+          reporter.refused("callers are sent away: they need \(absence)")
         })
     }
     let router = CallRouter(host, extra, relay, isOfStore: isOfStore, on: loop)

@@ -17,7 +17,7 @@ extension DriveError: ToolErrorConvertible {
       ToolError(.refused, description, hint: "write it in the store that created it")
     case .contentsChanged: ToolError(.temporary, description, hint: "run it again")
     case .nothingKnown:
-      ToolError(.temporary, description, hint: "`hc-drive get --peer KEY@ADDRESS DRIVE` asks another peer")
+      ToolError(.temporary, description, hint: "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") asks another peer")
     case .contentMissing:
       ToolError(.negative, description, hint: "--peer KEY@ADDRESS fetches what is missing from a peer")
     }
@@ -30,7 +30,7 @@ extension BeeError: ToolErrorConvertible {
       .integrity, "the list of files cannot be read: it is encrypted with another key, or damaged",
       hints: [
         "an encrypted drive needs --encryption-key FILE, and no other drive takes one",
-        "`hc-log verify` checks the stored blocks",
+        "\(here: "hc-log verify") checks the stored blocks",
       ])
   }
 }
@@ -41,7 +41,7 @@ extension Publication.Failure: ToolErrorConvertible {
     case .fixedTag(let tag, let name):
       ToolError(
         .refused, "\(name) has \(tag) already, and a tag never moves",
-        hint: "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(tag)`")
+        hint: "choose another name, or delete it first: \(here: "hc-drive tag --delete \(SafeText.word(name)) \(tag)")")
     case .mirror(let name):
       ToolError(
         .refused, "\(name) is a mirror of another hub, and takes no changes", hint: "publish under another name")
@@ -63,7 +63,7 @@ extension Publication.Failure: ToolErrorConvertible {
 extension ModelFailure: ToolErrorConvertible {
   package var toolError: ToolError {
     func listing(_ name: String) -> String {
-      "`hc-drive versions \(SafeText.word(name))` lists them; of an id, give at least five digits"
+      "\(here: "hc-drive versions \(SafeText.word(name))") lists them; of an id, give at least five digits"
     }
     return switch self {
     case .nodeNotRunning:
@@ -77,8 +77,13 @@ extension ModelFailure: ToolErrorConvertible {
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
     case .inTrash(let text, let newName):
-      ToolError(.negative, "\(text) is in the trash", hint: SignedRegistry.undeleting(text, as: newName))
-    case .noVersions(let name): ToolError(.negative, "\(name) has no versions", hint: SignedRegistry.pinning(name))
+      ToolError(
+        .negative, "\(text) is in the trash",
+        hint: QuotedCommand.aimingAll(in: SignedRegistry.undeleting(text, as: newName), at: .here))
+    case .noVersions(let name):
+      ToolError(
+        .negative, "\(name) has no versions", hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(name), at: .here)
+      )
     case .noRevision(let revision, let name):
       ToolError(.negative, "\(name) has no branch, tag or version \(revision)", hint: listing(name))
     case .ambiguousRevision(let revision, let name):
@@ -99,7 +104,7 @@ extension ModelFailure: ToolErrorConvertible {
       ToolError(
         .temporary, "the store lacks block \(index) of the registry, which its node fetches from the others",
         hint: isNodeRunning
-          ? "try again, or name another node with --server; `registry-admin status` tells whom it reaches"
+          ? "try again, or name another node with --server; \(here: "registry-admin status") tells whom it reaches"
           : "start the node")
     case .alwaysOvertaken: ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
     case .unsigned(let change, let silence, let waits):
@@ -139,6 +144,7 @@ extension ModelFailure: ToolErrorConvertible {
 extension ToolError {
   /// `hdb-view` needs no running node, but cannot call one.
   package static var listingHint: String {
-    (QuotedCommands.own.namesServers ? "`rpc-call list-entries`" : "`hdb-view scan`") + " lists the entries"
+    (CommandTarget.ofProcess.namesServers ? "\(here: "rpc-call list-entries")" : "\(here: "hdb-view scan")")
+      + " lists the entries"
   }
 }

@@ -2,7 +2,11 @@ package import Registry
 package import ToolKit
 
 extension DescriptionError: ToolErrorConvertible {
-  package var toolError: ToolError { ToolError(kind == .invalid ? .usage : .incompatible, description, hints: hints) }
+  package var toolError: ToolError {
+    ToolError(
+      kind == .invalid ? .usage : .incompatible, description,
+      hints: hints.map { QuotedCommand.aimingAll(in: $0, at: .here) })
+  }
 }
 
 extension CannotApply: ToolErrorConvertible {

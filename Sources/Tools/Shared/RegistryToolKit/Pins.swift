@@ -34,7 +34,7 @@ package struct Pins {
     } catch LogError.blockNotAvailable {
       throw ToolError(
         .temporary, "the node is still fetching the registry, and cannot tell yet what its versions need",
-        hint: "`registry-admin status` shows what it waits for")
+        hint: "\(here: "registry-admin status") shows what it waits for")
     }
   }
 
@@ -57,7 +57,7 @@ package struct Pins {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
         .refused, "the version \(VersionTable.text(name, id)) needs these blocks",
-        hint: "`hc-drive delete` deletes the version, and then they can go")
+        hint: "\(here: "hc-drive delete") deletes the version, and then they can go")
     }
   }
 }

@@ -17,11 +17,11 @@ extension RegistryNodeError: ToolErrorConvertible {
     case .notInitialized:
       ToolError(
         .negative, "the store holds no registry",
-        hint: "`registry-admin init` creates one; with --base KEY it joins an existing one")
+        hint: "\(here: "registry-admin init") creates one; with --base KEY it joins an existing one")
     case .membersUnknown(let block, let length):
       ToolError(
         .temporary, "block \(block) of \(length) of the system view, which lists the members, is not here yet",
-        hint: "a running node fetches it from its peers; `registry-admin status` shows what it waits for")
+        hint: "a running node fetches it from its peers; \(here: "registry-admin status") shows what it waits for")
     case .alreadyRunning(_, let processID):
       ToolError(
         .refused, "another node is running on this store" + (processID.map { " (pid \($0))" } ?? ""),
@@ -45,5 +45,9 @@ extension RefusedClone: ToolErrorConvertible {
 }
 
 extension AppendRefusal: ToolErrorConvertible {
-  package var toolError: ToolError { ToolError(.refused, description, hint: remedy) }
+  package var toolError: ToolError {
+    // A frozen log is replaced from another member.
+    let place: QuotedCommand.Place = state == .frozen ? .elsewhere : .here
+    return ToolError(.refused, description, hint: QuotedCommand.aimingAll(in: remedy, at: place))
+  }
 }

@@ -80,7 +80,8 @@ extension ReplicationJob {
     case .failed(let error): throw error
     case .bad(let text):
       throw ToolError(
-        .integrity, text, hint: "`hc-log verify` checks the stored blocks; ask the log's owner which copy is right")
+        .integrity, text,
+        hint: "\(here: "hc-log verify") checks the stored blocks; ask the log's owner which copy is right")
     case .timedOut(let text):
       throw ToolError(.temporary, "gave up: \(text)", hint: "raise --timeout; received blocks are kept")
     case .lost(let reason):

@@ -13,7 +13,7 @@ extension ArchiveError: ToolErrorConvertible {
         .integrity, "\(self)",
         hint: "a writer ran on two copies of its store; nothing was imported")
     case .otherFork:
-      ToolError(.refused, "\(self)", hint: "nothing was imported; `hc-log replicate` follows truncations")
+      ToolError(.refused, "\(self)", hint: "nothing was imported; \(here: "hc-log replicate") follows truncations")
     case .unclear: ToolError(.refused, "\(self)", hint: "import an archive that has them first")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }
@@ -27,7 +27,7 @@ extension LogExportError: ToolErrorConvertible {
     case .damaged(let blocks, let detail):
       ToolError(
         .integrity, "blocks \(blocks.lowerBound) to \(blocks.upperBound - 1) of a log are damaged: \(detail)",
-        hint: "`hc-log verify` lists the damage; restore a backup, or fetch the log again from other peers")
+        hint: "\(here: "hc-log verify") lists the damage; restore a backup, or fetch the log again from other peers")
     }
   }
 }

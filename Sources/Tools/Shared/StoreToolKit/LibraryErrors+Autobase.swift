@@ -26,7 +26,8 @@ extension AutobaseError: ToolErrorConvertible {
     case .upgradeRequired:
       ToolError(.incompatible, Self.inLowerCase("\(self)"), hint: "use a newer version of the program")
     case .corrupt:
-      ToolError(.integrity, Self.inLowerCase("\(self)"), hint: "`hc-log verify` lists the damage; restore a backup")
+      ToolError(
+        .integrity, Self.inLowerCase("\(self)"), hint: "\(here: "hc-log verify") lists the damage; restore a backup")
     case .manifestUnknown: ToolError(.temporary, Self.inLowerCase("\(self)"), hint: "wait until it is received")
     case .closed, .interrupted: ToolError(.temporary, Self.inLowerCase("\(self)"), hint: "try again")
     case .emptyValue, .viewNotWritable, .unknownView, .truncationOfSignedBlocks:

@@ -26,15 +26,15 @@ extension UnsafeWriteError: ToolErrorConvertible {
     case .linkedDatabase(let path, let other):
       ToolError(
         .refused, "\(path) and \(other) are two names of one database, and using both would destroy it",
-        hint: "remove one of them, the other stays intact; `registry-admin backup` makes copies")
+        hint: "remove one of them, the other stays intact; \(here: "registry-admin backup") makes copies")
     case .lostLog(let path, let name, let key):
       ToolError(
         .refused,
         "the log \(name) may have been written before: the primary key is older than the database of \(path)",
         hints: [
           "peers may have blocks of it, and a second history ruins a log permanently: restore a backup to a new folder",
-          "or fetch it: `hc-log replicate` with \(KeyIdentifier.encode(key)); then, or if no peer has any of it, "
-            + "`hc-log create --force` makes it writable",
+          "or fetch it: \(here: "hc-log replicate") with \(KeyIdentifier.encode(key)); then, or if no peer has any of it, "
+            + "\(here: "hc-log create --force") makes it writable",
           "or create a new store",
         ])
     }
@@ -55,7 +55,7 @@ extension ToolError {
       .localIO, "the database \(path) is lost, but its secrets are there",
       hints: [
         "restore a backup to a new folder: `registry-admin restore --as-writer`",
-        "without one, `registry-admin init` makes a node that fetches its old data from its peers",
+        "without one, \(here: "registry-admin init") makes a node that fetches its old data from its peers",
       ])
   }
 
@@ -66,7 +66,7 @@ extension ToolError {
     return ToolError(
       .localIO, "\(folder) is a Corestore of Node.js programs, which has another format",
       hints: [
-        "`hc-log replicate --whole-base KEY` fetches its logs: docs/11-javascript.md has the few lines that serve them",
+        "\(here: "hc-log replicate --whole-base KEY") fetches its logs: docs/11-javascript.md has the few lines that serve them",
         "use another folder for a store of these tools",
       ])
   }

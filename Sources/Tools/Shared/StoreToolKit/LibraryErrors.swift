@@ -16,7 +16,7 @@ extension StoreError: ToolErrorConvertible {
       }
     if case .missing(let path) = self {
       return .missingStore(
-        path, hint: "`hc-log create NAME` makes a new, empty one")
+        path, hint: "\(here: "hc-log create NAME") makes a new, empty one")
     }
     // A tool may have committed part of its work before this commit failed, so the library's text would be wrong here.
     if case .diskFull(let path) = self {
@@ -26,11 +26,12 @@ extension StoreError: ToolErrorConvertible {
     switch self {
     case .secretsMissing:
       problem.hints.append(
-        "if they are lost: `registry-admin backup`, then `registry-admin restore --as-writer` makes a new node of it"
+        "if they are lost: \(here: "registry-admin backup"), then `registry-admin restore --as-writer` makes a new node of it"
       )
     case .corrupt(_, "database disk image is malformed"):
       problem.hints.insert(
-        "`registry-admin backup --allow-damage FILE` saves the readable part, and `restore` makes a store of it", at: 0)
+        "\(here: "registry-admin backup --allow-damage FILE") saves the readable part, and `restore` makes a store of it",
+        at: 0)
     default: break
     }
     return problem
@@ -56,7 +57,7 @@ extension SessionError: ToolErrorConvertible {
     case .storageConflict(let text): ToolError(.refused, text)
     case .corrupt(let text):
       ToolError(
-        .integrity, "the store is damaged: \(text)", hint: "`hc-log verify` lists the damage and the remedies")
+        .integrity, "the store is damaged: \(text)", hint: "\(here: "hc-log verify") lists the damage and the remedies")
     case .invalidSignature: ToolError(.integrity, reason)
     case .snapshotNotAvailable:
       ToolError(.temporary, "a log was truncated while it was read", hint: "try again")
@@ -77,7 +78,7 @@ extension LogError: ToolErrorConvertible {
     case .blockNotAvailable(let index, _) where DamagedBlock.last?.index == index:
       ToolError(
         .integrity, "block \(index) is damaged: it does not match its hash",
-        hint: "the store's node fetches it again; without one, `hc-log clear --damaged` lets peers send it")
+        hint: "the store's node fetches it again; without one, \(here: "hc-log clear --damaged") lets peers send it")
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")

@@ -51,9 +51,10 @@ public struct LogReference: ExpressibleByArgument, Hashable, Sendable {
     if let log = try known(in: store) { return log }
     if let key {
       throw ToolError(
-        .negative, "no log with the key \(KeyIdentifier.encode(key))", hint: "`hc-log ls` lists the logs of the store")
+        .negative, "no log with the key \(KeyIdentifier.encode(key))",
+        hint: "\(here: "hc-log ls") lists the logs of the store")
     }
-    throw ToolError(.negative, "no log is called \(text)", hint: "`hc-log ls` lists the logs of the store")
+    throw ToolError(.negative, "no log is called \(text)", hint: "\(here: "hc-log ls") lists the logs of the store")
   }
 
   /// The stored record of the log, which must exist. This works even when the log is too damaged to open.
@@ -72,7 +73,7 @@ public struct LogReference: ExpressibleByArgument, Hashable, Sendable {
         }
     }
     guard let found else {
-      throw ToolError(.negative, "no log is called \(text)", hint: "`hc-log ls` lists the logs of the store")
+      throw ToolError(.negative, "no log is called \(text)", hint: "\(here: "hc-log ls") lists the logs of the store")
     }
     return found
   }

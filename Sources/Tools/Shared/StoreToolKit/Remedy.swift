@@ -29,7 +29,8 @@ public struct Remedy {
   /// - Parameter namespace: nil when it is not known.
   package func appending(toBaseIn namespace: String?) -> String {
     if namespace == "registry" {
-      return "`rpc-call put-entry` and `rpc-call delete-entry` change the registry, through a node that runs"
+      return
+        "\(here: "rpc-call put-entry") and \(here: "rpc-call delete-entry") change the registry, through a node that runs"
     }
     let name = namespace.map(SafeText.word) ?? "NAME"
     return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the base; "

@@ -106,5 +106,5 @@ package struct StartReader {
 extension ToolError {
   package static let startIsMissing = ToolError(
     .temporary, "the logs lack their beginning, and the signed state from which they go on is not stored whole",
-    hint: "a running node fetches it from its peers: `registry-admin status --wait-synced` waits for that")
+    hint: "a running node fetches it from its peers: \(here: "registry-admin status --wait-synced") waits for that")
 }

@@ -33,7 +33,7 @@ extension StoreLocation {
   public func openNode(isReadOnly: Bool = false) throws -> Corestore {
     do { return try open(isReadOnly: isReadOnly) } catch StoreError.missing(let path) {
       throw ToolError.missingStore(
-        path, hint: "`registry-admin init` makes a new, empty one")
+        path, hint: "\(here: "registry-admin init") makes a new, empty one")
     }
   }
 }

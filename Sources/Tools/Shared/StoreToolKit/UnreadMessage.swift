@@ -26,7 +26,8 @@ public struct UnreadMessage: ToolErrorConvertible {
     switch OplogMessage.unknownVersion(error) {
     case .some(let version) where seq > 0 || version <= Self.highestLikelyVersion:
       // The first block of an encrypted log may begin with such a number by chance.
-      let encrypted = seq > 0 ? "" : "; if the base is encrypted, `ab-linearize order --encryption-key FILE` reads it"
+      let encrypted =
+        seq > 0 ? "" : "; if the base is encrypted, \(here: "ab-linearize order --encryption-key FILE") reads it"
       return ToolError(
         .incompatible,
         "\(block) is an Autobase message of version \(version); this program reads up to version "
@@ -39,7 +40,7 @@ public struct UnreadMessage: ToolErrorConvertible {
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: \(error)",
         hint: "only the logs of a base's writers hold such messages; those of an encrypted base need "
-          + "`ab-linearize order --encryption-key FILE`")
+          + "\(here: "ab-linearize order --encryption-key FILE")")
     }
   }
 

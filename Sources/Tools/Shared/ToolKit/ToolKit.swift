@@ -1,5 +1,6 @@
 public import ArgumentParser
 @_exported public import Basics
+@_exported public import Remedies
 
 /// # ToolKit
 ///

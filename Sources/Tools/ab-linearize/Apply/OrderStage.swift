@@ -31,7 +31,7 @@ struct OrderStage {
     else {
       throw ToolError(
         .refused, "the base of a node takes none of --init, --base, --append, --optimistic and an encryption key",
-        hint: "`registry-admin init` creates or joins it, and rpc-call writes to it")
+        hint: "\(here: "registry-admin init") creates or joins it, and rpc-call writes to it")
     }
     let reporter = Reporter(isVerbose: false, isJSON: command.options.json)
     let daemon = try command.once ? nil : Daemon(reporter)
@@ -70,11 +70,13 @@ struct OrderStage {
     if let program { try program.perform(base, vote) } else { try vote() }
     if node.logState == .unconfirmed, !base.permitsVotes() {
       let refusal = AppendRefusal(state: .unconfirmed)
-      throw ToolError(.temporary, "no vote was given: \(refusal)", hint: refusal.remedy)
+      throw ToolError(
+        .temporary, "no vote was given: \(refusal)", hint: QuotedCommand.aimingAll(in: refusal.remedy, at: .here))
     }
     guard let obstacle = base.obstacle else { return }
     throw ToolError(
-      .temporary, "the base waits for \(obstacle)", hint: "`\(NodeStage.peers.command)` connects the node to its peers")
+      .temporary, "the base waits for \(obstacle)",
+      hint: "\(here: NodeStage.peers.command) connects the node to its peers")
   }
 
   private static func perform(_ step: () throws -> Void, _ base: Autobase, _ program: ProgramApplication) throws {

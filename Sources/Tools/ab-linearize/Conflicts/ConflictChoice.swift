@@ -26,6 +26,6 @@ struct ConflictChoice {
     guard let prefix = prefixes.first(where: { found[$0] == nil }) else { return }
     throw ToolError(
       .negative, "no \(isOpen ? "open " : "")conflict here has the id \(SafeText.word(prefix))",
-      hint: "`ab-linearize conflicts` lists the ids and the states")
+      hint: "\(here: "ab-linearize conflicts") lists the ids and the states")
   }
 }

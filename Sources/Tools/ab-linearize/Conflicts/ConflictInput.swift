@@ -74,7 +74,7 @@ struct ConflictInput {
       Messages.warning(
         "not listed: \(counted(unordered.count, "log entry", "log entries")) of removed nodes, from \(names(first)) on, "
           + "which no signed order has")
-      return Messages.hint("`ab-linearize order --text` shows them")
+      return Messages.hint("\(here: "ab-linearize order --text") shows them")
     }
     if since.viewLength > state.viewLength, gaps.ranges.isEmpty {
       Messages.warning("the signed order here ends at position \(state.viewLength), before --since \(since)")

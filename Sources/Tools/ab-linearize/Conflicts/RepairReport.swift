@@ -18,7 +18,7 @@ enum RepairReport {
     var inDoubt = Remarks()
     while let (conflict, advice) = try repairs.next() {
       switch advice {
-      case .left(let reason): try left.add(conflict, reason.text)
+      case .left(let reason): try left.add(conflict, QuotedCommand.aimingAll(in: reason.text, at: .here))
       case .request(let request, let spared, let isInDoubt):
         try output.line(request)
         if isInDoubt { try inDoubt.add(conflict, doubt) }
@@ -32,7 +32,7 @@ enum RepairReport {
     left.warn(that: "left to you")
     guard !left.reasons.isEmpty else { return }
     Messages.hint(
-      "`ab-linearize conflicts --open` shows their values; when you have decided, send what --dismissals --id ID prints"
+      "\(here: "ab-linearize conflicts --open") shows their values; when you have decided, send what --dismissals --id ID prints"
     )
   }
 

@@ -64,7 +64,7 @@ enum KnownIndexers {
   func warn(_ logs: OpenLogs) {
     func command(_ missing: [Fixed32]) -> String {
       let keys = missing.map { KeyIdentifier.encode($0) }.joined(separator: " ")
-      return logs.wholeCopyCommand ?? "`hc-log replicate \(keys) --connect KEY@ADDRESS`"
+      return logs.wholeCopyCommand ?? "\(here: "hc-log replicate \(keys) --connect KEY@ADDRESS")"
     }
     let consequence = "no place is shown as final, and its members may have another order"
     switch self {

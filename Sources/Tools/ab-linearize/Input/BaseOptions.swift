@@ -39,7 +39,8 @@ struct BaseOptions: ParsableArguments {
     guard try base != nil || folder.has(name: "local") else {
       let creation =
         namespace == "registry"
-        ? "`registry-admin init`" : "`ab-linearize follow --namespace \(SafeText.word(namespace)) --init --once`"
+        ? "\(here: "registry-admin init")"
+        : "\(here: "ab-linearize follow --namespace \(SafeText.word(namespace)) --init --once")"
       throw ToolError(
         .negative, "the store holds no base" + (namespace.isEmpty ? "" : " in the namespace \(namespace)"),
         hint: "\(creation) creates one; --namespace and --base name another")

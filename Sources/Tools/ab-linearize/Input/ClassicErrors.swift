@@ -14,14 +14,14 @@ extension ClassicError: ToolErrorConvertible {
         .temporary,
         "block \(seq) of \(name(key)) is not here"
           + (seq < length ? "" : "; the log is known up to length \(length)"),
-        hint: "`hc-log replicate` fetches it from peers; `read --no-wait` skips it")
+        hint: "\(here: "hc-log replicate") fetches it from peers; `read --no-wait` skips it")
     case .malformed(let key, let seq, let reason):
       ToolError(.integrity, "block \(seq) of \(name(key)) is not a log entry: \(reason)")
     case .unknownFormat(let key):
       ToolError(
         .incompatible, "\(name(key)) is not an input: its first block is not that of one",
         hints: [
-          "`hc-log info` shows the log's role in an Autobase, `hc-log cat` its blocks",
+          "\(here: "hc-log info") shows the log's role in an Autobase, \(here: "hc-log cat") its blocks",
           "--encryption-key FILE names the key of an encrypted base",
         ])
     case .truncated(let key):

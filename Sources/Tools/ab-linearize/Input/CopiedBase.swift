@@ -56,7 +56,7 @@ final class CopiedBase {
           throw ToolError(
             .negative, "the log of the base \(KeyIdentifier.encode(key)) is not stored here",
             hint:
-              "`hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS` fetches it from a peer"
+              "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") fetches it from a peer"
           )
         }
         continue

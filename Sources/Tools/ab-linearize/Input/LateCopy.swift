@@ -128,7 +128,7 @@ struct LateCopy {
   }
 
   private var fetching: String {
-    "`hc-log replicate --whole-base \(KeyIdentifier.encode(base)) --connect KEY@ADDRESS` completes the copy, "
+    "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(base)) --connect KEY@ADDRESS") completes the copy, "
       + "from a peer that has the missing blocks"
   }
 }

@@ -122,7 +122,7 @@ final class OpenLogs {
   /// The command that completes the copy of a base in a store; nil for logs from elsewhere.
   var wholeCopyCommand: String? {
     guard copiedBase != nil, let key = sources.base.base?.key else { return nil }
-    return "`hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS`"
+    return "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS")"
   }
 
   /// Whether a store or stream says that a node of a registry or database has written or keeps these logs.

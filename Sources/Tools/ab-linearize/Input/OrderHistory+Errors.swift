@@ -31,7 +31,7 @@ extension OrderHistory {
     if let unstored = gap.unstored {
       return ToolError(
         .temporary, "\(names(node)) has no place: \(names(Checkout(key: node.key, length: unstored))) is not here",
-        hint: "`hc-log replicate` fetches it from peers")
+        hint: "\(here: "hc-log replicate") fetches it from peers")
     }
     guard let missing = gap.missing else {
       return ToolError(

@@ -12,7 +12,7 @@ extension ViewError: ToolErrorConvertible {
     case .incompleteBatch(let key, let sequence):
       ToolError(
         .temporary, "the batch around block \(sequence) of \(name(key)) is not complete",
-        hint: "`hc-log replicate` fetches it from peers")
+        hint: "\(here: "hc-log replicate") fetches it from peers")
     case .notAnOutput(let key):
       ToolError(
         .refused, "\(name(key)) holds something other than a view",

@@ -45,7 +45,7 @@ struct StatusCommand: ParsableCommand {
       if waitIndexed || waitSynced {
         throw ToolError(
           .usage, "no program updates this base here, so there is nothing to wait for",
-          hint: "`ab-linearize follow --base KEY` does")
+          hint: "\(here: "ab-linearize follow --base KEY") does")
       }
       let logs = try OpenLogs(sources, in: opened?.store)
       let told = try logs.naming { try logs.read { try ToldStatus(logs) } }

@@ -32,7 +32,7 @@ struct CreateCommand: ParsableCommand {
     let exists = try folder.has(name: "db")
     guard !exists || ifMissing else {
       throw ToolError(
-        .refused, "a drive is already called \(text)", hint: "`hc-drive info \(SafeText.word(text))` shows it")
+        .refused, "a drive is already called \(text)", hint: "\(here: "hc-drive info \(SafeText.word(text))") shows it")
     }
     let drive = try Drive(in: folder, encryptionKey: encryptionKey?.key())
     // The contents have a name, too, for people who look at the logs.

@@ -67,7 +67,7 @@ struct DeleteCommand: ParsableCommand {
     else { return }
     throw ToolError(
       .refused, "the branch \(branch.name) names \(name)@\(id.short)",
-      hint: "move it first: `hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))`")
+      hint: "move it first: \(here: "hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))")")
   }
 
   private func delete(_ name: String, _ id: VersionID?, _ access: RegistryAccess) throws {

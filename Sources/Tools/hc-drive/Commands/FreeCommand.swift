@@ -31,7 +31,7 @@ struct FreeCommand: ParsableCommand {
     if all, open.drive.isOwn, !dryRun {
       throw ToolError(
         .refused, "this store writes the drive, and may have the only copy of its contents",
-        hint: "`hc-drive rm` and `free` without --all delete what is not needed")
+        hint: "\(here: "hc-drive rm") and `free` without --all delete what is not needed")
     }
     // No version lists the blocks of a running import yet.
     let locks =

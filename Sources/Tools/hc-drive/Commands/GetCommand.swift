@@ -117,7 +117,8 @@ struct GetCommand: ParsableCommand {
     if open.drive.isOwn, open.version == nil {
       throw ToolError(
         .refused, "this store writes the drive, so others rely on its copy",
-        hint: "`hc-drive import --in-place FOLDER DRIVE` makes the store use the files that the drive came from")
+        hint:
+          "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the store use the files that the drive came from")
     }
     if drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
   }

@@ -38,7 +38,7 @@ struct PinCommand: ParsableCommand {
     }
     guard let reference = drive ?? key.flatMap({ DriveReference(argument: KeyIdentifier.encode($0)) }) else {
       throw ToolError(
-        .negative, "the registry has no entry \(name)", hint: "name the drive, too: `hc-drive pin NAME DRIVE`")
+        .negative, "the registry has no entry \(name)", hint: "name the drive, too: \(here: "hc-drive pin NAME DRIVE")")
     }
     var (opening, peers) = (DriveOptions(), registry.peers)
     (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
@@ -62,7 +62,7 @@ struct PinCommand: ParsableCommand {
       }
       throw ToolError(
         .refused, "the drive was truncated after \(name)@\(id.short), which the nodes keep",
-        hint: "`hc-drive get` its files, and `hc-drive publish` them")
+        hint: "\(here: "hc-drive get") its files, and \(here: "hc-drive publish") them")
     }
   }
 }

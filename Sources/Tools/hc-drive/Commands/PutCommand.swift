@@ -33,7 +33,8 @@ struct PutCommand: ParsableCommand {
     var folder = target.folder
     while folder != .root {
       guard try open.drive.file(folder) == nil else {
-        throw ToolError(.refused, "\(folder) is a file, so nothing can be in it", hint: "`hc-drive rm` removes it")
+        throw ToolError(
+          .refused, "\(folder) is a file, so nothing can be in it", hint: "\(here: "hc-drive rm") removes it")
       }
       folder = folder.folder
     }

@@ -80,7 +80,7 @@ struct ServeCommand: ParsableCommand {
       guard try store.has(key: key), try Drive.isDrive(store.get(key: key, isReadOnly: true), in: store) else {
         throw ToolError(
           .negative, "the store does not have the drive \(reference.text)",
-          hint: "`hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))` fetches it from a peer")
+          hint: "\(here: "hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))") fetches it from a peer")
       }
       return (key, reference.text)
     }

@@ -76,7 +76,7 @@ struct TagCommand: ParsableCommand {
   static func givingBack(_ name: String, _ branch: String) -> String {
     let hold = SafeText.word(Mirror.hold(of: branch))
     return
-      "`hc-drive tag --delete \(SafeText.word(name)) \(hold)` gives it back to the upstream, from the next refresh or mirror command on"
+      "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(hold)") gives it back to the upstream, from the next refresh or mirror command on"
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
@@ -87,7 +87,8 @@ struct TagCommand: ParsableCommand {
     else { return }
     throw ToolError(
       .refused, "\(name) is a mirror, whose branches are those of its upstream",
-      hint: deletes ? "`hc-drive delete \(SafeText.word(name))` deletes it with its last commit" : "--fixed makes a tag"
+      hint: deletes
+        ? "\(here: "hc-drive delete \(SafeText.word(name))") deletes it with its last commit" : "--fixed makes a tag"
     )
   }
 
@@ -100,7 +101,7 @@ struct TagCommand: ParsableCommand {
         .refused,
         present.isTag ? "\(ref) is a tag of \(present.id.short), and a tag never moves" : "\(ref) is a branch",
         hint:
-          "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))`"
+          "choose another name, or delete it first: \(here: "hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))")"
       )
     }
     guard let standing = try signed.notes.standing(name, target), !standing.isFinished,

@@ -32,7 +32,7 @@ struct TrashCommand: ParsableCommand {
         throw ToolError(
           .refused, "the trash gives up only whole deletions, and those of \(model) have \(count) versions",
           hint:
-            "`hc-drive trash --empty \(SafeText.word(items[0].name))` takes all of that name; or undelete it, and delete this version"
+            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") takes all of that name; or undelete it, and delete this version"
         )
       }
       try confirmation.ask(
@@ -79,12 +79,16 @@ struct UndeleteCommand: ParsableCommand {
     guard list.items.count == items.count else {
       throw ToolError(
         .refused, "not all is back: \(target) has other branches or tags of the same names by now, or has just changed",
-        hint: "`hc-drive trash \(SafeText.word(all[0].name))` shows them, and `hc-drive tag --delete` frees a name")
+        hint:
+          "\(here: "hc-drive trash \(SafeText.word(all[0].name))") shows them, and \(here: "hc-drive tag --delete") frees a name"
+      )
     }
-    if items.count < all.count { Messages.note("other deletions of this name stay; `hc-drive trash` lists them") }
+    if items.count < all.count {
+      Messages.note("other deletions of this name stay; \(here: "hc-drive trash") lists them")
+    }
   }
 
-  private var again: String { "`hc-drive undelete --as NAME \(SafeText.word(model))`" }
+  private var again: String { "\(here: "hc-drive undelete --as NAME \(SafeText.word(model))")" }
 
   /// The present name of the model from which the newest deletion was taken, and the deletions that may be of that model.
   private func origin(of all: [TrashItem], _ signed: SignedRegistry) throws -> (String, [TrashItem]) {
@@ -118,7 +122,8 @@ struct UndeleteCommand: ParsableCommand {
       throw ToolError(
         .refused, "these are single versions, and there is no model \(target)",
         hint: try signed.notes.trash(of: all[0].name).first(where: \.isWholeModel).flatMap(signed.face).map {
-          "the model comes first: " + SignedRegistry.undeleting("\(all[0].name)@\($0.id.short)")
+          "the model comes first: "
+            + QuotedCommand.aimingAll(in: SignedRegistry.undeleting("\(all[0].name)@\($0.id.short)"), at: .here)
         } ?? again + " adds them to another model")
     }
     // What a rule has taken was not deleted by mistake, and would come back with tags that keep it for good.
@@ -159,7 +164,7 @@ extension SignedRegistry {
   fileprivate func requireTrash(_ text: String) throws -> [TrashItem] {
     let items = try trash(naming: text)
     guard items.isEmpty else { return items }
-    throw ToolError(.negative, "the trash has nothing of \(text)", hint: "`hc-drive trash` lists what it has")
+    throw ToolError(.negative, "the trash has nothing of \(text)", hint: "\(here: "hc-drive trash") lists what it has")
   }
 }
 

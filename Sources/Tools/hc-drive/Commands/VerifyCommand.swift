@@ -40,14 +40,14 @@ struct VerifyCommand: ParsableCommand {
     guard case .model(let text) = drive.drive.target else {
       throw ToolError(
         .usage, "only a version of a model is compared with a folder: write model:NAME",
-        hint: "`hc-drive get --dry-run --delete DRIVE -o FOLDER` says what differs from any drive")
+        hint: "\(here: "hc-drive get --dry-run --delete DRIVE -o FOLDER") says what differs from any drive")
     }
     let model = try ModelLookup(text: text, location: drive.location, peers: peers.completed(for: drive.drive)).find(
       proof)
     guard let pinned = model.pinned else {
       throw ToolError(
         .negative, "nothing pins the files of \(model.name): it has no version",
-        hint: SignedRegistry.pinning(model.name))
+        hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(model.name), at: .here))
     }
     try FolderCheck(pinned: pinned, folder: folder, choice: choice).run(options)
   }
@@ -60,7 +60,8 @@ struct VerifyCommand: ParsableCommand {
       guard audit.isSound else {
         try? open.warnOfLostFiles()
         throw ToolError(
-          .integrity, "blocks of the \(name) are damaged", hint: "`hc-log verify` names them; peers can send them again"
+          .integrity, "blocks of the \(name) are damaged",
+          hint: "\(here: "hc-log verify") names them; peers can send them again"
         )
       }
     }

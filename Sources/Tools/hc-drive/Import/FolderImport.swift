@@ -163,7 +163,7 @@ struct FolderImport: ContentKeeper {
     try DiskSpace.require(
       large + small - min(small, contents.unlisted.byteCount()), in: folder.store,
       hints: [spaceHint()].compactMap(\.self) + [
-        "`hc-drive free DRIVE` deletes what only earlier versions or interrupted imports need"
+        "\(here: "hc-drive free DRIVE") deletes what only earlier versions or interrupted imports need"
           + (inPlace ? "" : "; --in-place needs no room for files from 64 MiB on")
       ])
   }

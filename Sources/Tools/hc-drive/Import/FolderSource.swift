@@ -31,7 +31,8 @@ final class FolderSource: MirrorSource {
       throw .system("cannot read the folder \(path)", errno, hint: hint)
     }
     guard status.isFolder else {
-      throw ToolError(.usage, "\(path) is not a folder", hint: "`hc-drive put DRIVE PATH FILE` copies one file")
+      throw ToolError(
+        .usage, "\(path) is not a folder", hint: "\(here: "hc-drive put DRIVE PATH FILE") copies one file")
     }
   }
 

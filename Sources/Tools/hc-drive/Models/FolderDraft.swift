@@ -36,7 +36,11 @@ struct FolderDraft {
     try Publication.checkSize(ofPaths: source.files.keys.map { $0.bytes.count - 1 })
     var mirror = FolderImport(source: source, open: open, contents: try open.contentStore(), inPlace: !isMember)
     mirror.notesHashes = true
-    if isMember { mirror.spaceHint = { StoreSpace.advice(trash: access.trashByteCount()) } }
+    if isMember {
+      mirror.spaceHint = {
+        StoreSpace.advice(trash: access.trashByteCount()).map { QuotedCommand.aimingAll(in: $0, at: .here) }
+      }
+    }
     _ = try mirror.run(deletes: true)
     try mirror.finish()
     if let first = source.vanished.min() {

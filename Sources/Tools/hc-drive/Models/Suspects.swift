@@ -50,16 +50,17 @@ struct Suspects {
     if let first = secrets.first {
       Messages.warning("all readers get these files, which may hold secrets: \(list(secrets))")
       Messages.hint(
-        "publish with --exclude \(SafeText.word(first.nameText)), and `hc-drive delete` this version; --include ends this warning"
+        "publish with --exclude \(SafeText.word(first.nameText)), and \(here: "hc-drive delete") this version; --include ends this warning"
       )
     }
     if !ignored.isEmpty {
       Messages.warning("all readers get these files, though a .gitignore names them: \(list(ignored))")
-      Messages.hint("publish with --exclude, and `hc-drive delete` this version; --include of each ends this warning")
+      Messages.hint(
+        "publish with --exclude, and \(here: "hc-drive delete") this version; --include of each ends this warning")
     }
     if !large.isEmpty {
       Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")
-      Messages.hint("save the weights in shards, or let readers use `hc-drive get` or curl")
+      Messages.hint("save the weights in shards, or let readers use \(here: "hc-drive get") or curl")
     }
     if !pointers.isEmpty {
       Messages.warning("these files are pointers of git-lfs, not what they stand for: \(list(pointers))")

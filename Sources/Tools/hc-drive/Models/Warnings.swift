@@ -16,6 +16,6 @@ extension SignedRegistry {
     else { return }
     Messages.warning(
       "the entry \(name) names another drive than its branch main: \(KeyIdentifier.encode(entry.driveKey))")
-    Messages.hint(Self.pinning(name))
+    Messages.hint(QuotedCommand.aimingAll(in: Self.pinning(name), at: .here))
   }
 }

@@ -75,7 +75,8 @@ struct DriveReference: ExpressibleByArgument, Hashable {
         throw ToolError(
           .negative, "no drive is called \(name)",
           hints: model + [
-            "`hc-drive create \(SafeText.word(name))` makes one", "`hc-drive ls` lists the drives of the store",
+            "\(here: "hc-drive create \(SafeText.word(name))") makes one",
+            "\(here: "hc-drive ls") lists the drives of the store",
           ])
       }
       return try folder.get(name: "db", isReadOnly: true).key

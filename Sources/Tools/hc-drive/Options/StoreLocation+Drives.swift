@@ -10,7 +10,8 @@ extension StoreLocation {
     do { return try open(isReadOnly: true) } catch StoreError.missing(let path) {
       throw ToolError.missingStore(
         path,
-        hint: "`hc-drive create NAME` makes one, and so does a download with --peer; --store or HYPERTOOLS_STORE names "
+        hint:
+          "\(here: "hc-drive create NAME") makes one, and so does a download with --peer; --store or HYPERTOOLS_STORE names "
           + "another")
     }
   }

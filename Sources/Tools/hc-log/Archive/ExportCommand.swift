@@ -80,7 +80,7 @@ struct ExportCommand: ParsableCommand {
         if unproven > 0 {
           Messages.warning(
             "the archive lacks \(counted(unproven, "stored block")) of \(name) that only an earlier head proves")
-          Messages.hint("`registry-admin backup` copies the whole store, with those blocks")
+          Messages.hint("\(here: "registry-admin backup") copies the whole store, with those blocks")
         }
         let missing = export.head.tree.length - min(export.head.tree.length, UInt64(blocks + unproven))
         if missing > 0 {

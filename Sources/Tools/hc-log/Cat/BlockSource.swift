@@ -89,7 +89,7 @@ final class BlockSource: BlockOrigin {
       }
       throw ToolError(
         .negative, "block \(index) of \(text) is not stored here",
-        hints: ["`hc-log replicate` fetches it from peers", "--range \(index + 1).. continues after it"])
+        hints: ["\(here: "hc-log replicate") fetches it from peers", "--range \(index + 1).. continues after it"])
     } catch is LogTruncated where follows {
     } catch is Interrupted {}
   }

@@ -90,7 +90,9 @@ final class ViewBuilder {
     }
     return ToolError(
       .refused, "another program appended to \(name), a log of `hdb-view apply`",
-      hints: ["`hc-log truncate \(name) 0` empties it, and the next run rebuilds it", "--log names another log"])
+      hints: [
+        "\(here: "hc-log truncate \(name) 0") empties it, and the next run rebuilds it", "--log names another log",
+      ])
   }
 
   var hasBegun: Bool { position != nil }

@@ -25,7 +25,8 @@ struct FindCommand: ParsableCommand {
       bounds.isEmpty
     {
       throw ValidationError(
-        "an index, --where, --type, --owner, --drive-key or --search is needed; `hdb-view scan` prints all records")
+        "an index, --where, --type, --owner, --drive-key or --search is needed; \(here: "hdb-view scan") prints all records"
+      )
     }
   }
 

@@ -89,7 +89,7 @@ struct HistoryCommand: ParsableCommand {
     reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
     if key != nil, reading.state.writers is SystemWriters, !options.json, Output.standard().isTerminal {
       let words = ([collection] + names).compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
-      Messages.note("`ab-linearize explain --record \(words)` shows the log entries, and the writes that lost")
+      Messages.note("\(here: "ab-linearize explain --record \(words)") shows the log entries, and the writes that lost")
     }
     opened.end()
   }

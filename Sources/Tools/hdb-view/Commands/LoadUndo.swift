@@ -84,7 +84,9 @@ struct LoadUndo {
   private static func error(stale obstacle: FreshRead.Obstacle) -> ToolError {
     ToolError(
       .temporary, "this node may lack later writes of the load's records: \(obstacle.rawValue)",
-      hint: "try again when this node runs and reaches a majority; `registry-admin status` tells what it waits for")
+      hint:
+        "try again when this node runs and reaches a majority; \(here: "registry-admin status") tells what it waits for"
+    )
   }
 
   private static func error(_ obstacle: LoadChanges.Obstacle) -> ToolError {
@@ -92,12 +94,12 @@ struct LoadUndo {
     case .unsigned:
       ToolError(
         .temporary, "the load is not signed yet, so it is not certain which records it has replaced",
-        hint: "try again when this node reaches a majority; `registry-admin status` tells what it waits for")
+        hint: "try again when this node reaches a majority; \(here: "registry-admin status") tells what it waits for")
     case .laterUnsigned:
       ToolError(
         .temporary,
         "writes after the load are not signed yet, so it is not certain which records the undo must leave alone",
-        hint: "try again when this node reaches a majority; `registry-admin status` tells what it waits for")
+        hint: "try again when this node reaches a majority; \(here: "registry-admin status") tells what it waits for")
     case .compacted:
       ToolError(
         .negative, "the history of the load was compacted, so the records that it has replaced are gone",

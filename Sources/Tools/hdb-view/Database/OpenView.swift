@@ -68,7 +68,7 @@ final class OpenView {
     if options.registry?.system != nil {
       throw ToolError(
         .usage, "--system is for reading from other nodes",
-        hint: "`registry-admin init --system KEY` gives it to this store")
+        hint: "\(here: "registry-admin init --system KEY") gives it to this store")
     }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {
@@ -93,7 +93,9 @@ final class OpenView {
     } else {
       throw ToolError(
         .negative, "the store holds no registry",
-        hints: ["`registry-admin init` creates one", "--view names another log, `hc-log ls` lists them"])
+        hints: [
+          "\(here: "registry-admin init") creates one", "--view names another log, \(here: "hc-log ls") lists them",
+        ])
     }
   }
 

@@ -33,8 +33,8 @@ struct Reading {
     ToolError(
       .temporary, "the index \(entry.name) is new, and does not have all older records at length \(length)",
       hints: [
-        "`hdb-view scan \(entry.collection.name)` reads all records",
-        "`registry-admin schema set` adds them; if it was interrupted, run it again with the current schema",
+        "\(here: "hdb-view scan \(entry.collection.name)") reads all records",
+        "\(here: "registry-admin schema set") adds them; if it was interrupted, run it again with the current schema",
       ])
   }
 }

@@ -155,7 +155,8 @@ extension Specification {
     guard let name else { return try onlyCollection(option: " with --collection") }
     let entry = try entry(named: name)
     if entry.definition.collection != nil { return entry }
-    throw ToolError(.usage, "\(entry.name) is an index, not a collection", hint: "`hdb-view find` searches indexes")
+    throw ToolError(
+      .usage, "\(entry.name) is an index, not a collection", hint: "\(here: "hdb-view find") searches indexes")
   }
 
   /// - Parameter option: how the user names one, for the message.

@@ -61,7 +61,7 @@ final class StoredBase {
     {
       warn(
         "writers have entries that the indexers have not signed yet",
-        hint: "`ab-linearize order --base \(KeyIdentifier.encode(key))` shows them")
+        hint: "\(here: "ab-linearize order --base \(KeyIdentifier.encode(key))") shows them")
     }
     return state
   }
@@ -85,7 +85,7 @@ final class StoredBase {
   }
 
   var fetching: String {
-    "`hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS` completes the copy"
+    "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") completes the copy"
   }
 
   private func warn(_ reason: String, hint: String? = nil) {

@@ -59,7 +59,7 @@ struct ViewState {
     throw ToolError(
       .incompatible, "the log holds no database",
       hints: [
-        "`hc-log cat` shows what it holds",
+        "\(here: "hc-log cat") shows what it holds",
         "a view of an encrypted base needs --encryption-key FILE and --base KEY, both with the right key",
       ])
   }

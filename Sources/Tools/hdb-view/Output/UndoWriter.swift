@@ -46,7 +46,8 @@ struct UndoWriter {
     try Output.standard().flush()
     guard let models else { return }
     Messages.warning("left out \(counted(models.count, "model")) with versions, such as \(models.first)")
-    Messages.hint("`hc-drive undelete NAME` brings a model back, and `hc-drive tag` moves its branches")
+    Messages.hint(
+      "\(here: "hc-drive undelete NAME") brings a model back, and \(here: "hc-drive tag") moves its branches")
   }
 
   /// - Parameters:
@@ -56,7 +57,7 @@ struct UndoWriter {
     let name = collection.name.prefix { $0 != "~" }
     return ToolError(
       .refused, "\(name) was dropped since, so no write brings its records back",
-      hints: ["`hdb-view find \(name) --at \(length) --csv` prints the records that it had"]
+      hints: ["\(here: "hdb-view find \(name) --at \(length) --csv") prints the records that it had"]
         + (isOnly ? [] : ["--collection undoes the changes of another collection"]))
   }
 }

@@ -63,7 +63,9 @@ final class RemoteView {
         if try lookUp.get() == .original { return nil }
         throw ToolError(
           .usage, "no node of the registry is named, and the store does not hold it",
-          hint: "--peer HOST:PORT names one, and --dht NODES finds them; `hc-log replicate --whole-base` makes a copy")
+          hint:
+            "--peer HOST:PORT names one, and --dht NODES finds them; \(here: "hc-log replicate --whole-base") makes a copy"
+        )
       }
       let registry = try RemoteRegistry(name, options)
       if stored == .original, try Self.unlessUnreachable(registry.find) == nil { return nil }

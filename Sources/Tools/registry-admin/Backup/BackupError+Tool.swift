@@ -41,6 +41,6 @@ extension Repository.NotARepository: ToolErrorConvertible {
   package var toolError: ToolError {
     ToolError(
       .negative, "\(path) is not a backup repository",
-      hint: "`registry-admin backup --repository DIR` makes one in a new or empty folder")
+      hint: "\(here: "registry-admin backup --repository DIR") makes one in a new or empty folder")
   }
 }

@@ -32,7 +32,7 @@ extension BackupCommand {
     let remedy = try Remedy(location)
     let inspector = Inspector(allowsDamage: allowsDamage, options) {
       ((try? Self.hints(forLostFilesOf: store)) ?? []) + remedy.hints(for: $0) + [
-        "`registry-admin backup --allow-damage` saves what can be read"
+        "\(here: "registry-admin backup --allow-damage") saves what can be read"
       ]
     }
     var backup = Backup(
@@ -94,7 +94,7 @@ extension BackupCommand {
       else { continue }
       let log = try guardian.word(for: store.get(key: record.key))
       return [
-        "`hc-drive import` of a good copy, or `hc-drive get --peer KEY@ADDRESS DRIVE`, brings back a file of the store; "
+        "\(here: "hc-drive import") of a good copy, or \(here: "hc-drive get --peer KEY@ADDRESS DRIVE"), brings back a file of the store; "
           + "`hc-log clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)` gives it up"
       ]
     }

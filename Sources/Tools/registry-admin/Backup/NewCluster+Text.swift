@@ -19,7 +19,7 @@ extension NewCluster {
 
   func advise(_ keys: Keys, _ options: OutputOptions) {
     Messages.hint(
-      "the store is restored: start its node with `registry-admin start --listen ADDRESS`; further ones begin "
+      "the store is restored: start its node with \(here: "registry-admin start --listen ADDRESS"); further ones begin "
         + "with empty stores, and join by --cluster or else by an invitation"
     )
     Messages.hint(
@@ -37,7 +37,7 @@ extension NewCluster {
       "if a majority of the old indexers still runs, readers that reach them stay with the old cluster")
     Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
     Messages.hint(
-      "start member.js and reader.js with empty storage, and give their --system what `registry-admin key system` prints then"
+      "start member.js and reader.js with empty storage, and give their --system what \(here: "registry-admin key system") prints then"
     )
   }
 }

@@ -32,7 +32,8 @@ struct OwnLogs {
 
   func warnOfBackupWithoutKeys() {
     Messages.warning("the backup has no secrets, so a store that is restored from it can never write \(text)")
-    Messages.hint("`registry-admin backup --with-secrets FILE` keeps their keys; a restore then needs --resurrect")
+    Messages.hint(
+      "\(here: "registry-admin backup --with-secrets FILE") keeps their keys; a restore then needs --resurrect")
   }
 
   func warnOfLostKeys(at path: String) {

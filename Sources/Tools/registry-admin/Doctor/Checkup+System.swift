@@ -44,7 +44,8 @@ extension Checkup {
     guard stat(directory, &info) == 0 else {
       return [
         .fail(
-          "folder", ToolError.system("cannot open \(directory)", errno, hint: "`registry-admin init` makes a store"))
+          "folder",
+          ToolError.system("cannot open \(directory)", errno, hint: "\(here: "registry-admin init") makes a store"))
       ]
     }
     var findings: [Finding] = []

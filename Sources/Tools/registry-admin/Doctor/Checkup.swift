@@ -68,7 +68,7 @@ struct Checkup {
         .fail(
           "pages", .integrity, problem,
           hint:
-            "`registry-admin backup --allow-damage` saves what can be read; or restore another backup"
+            "\(here: "registry-admin backup --allow-damage") saves what can be read; or restore another backup"
         ))
     }
     if isThorough, health.problems.isEmpty {
@@ -113,7 +113,7 @@ struct Checkup {
   private func history(_ store: Corestore, isShort: Bool) -> Finding? {
     // The check of the registry reports a store that has none, or whose registry cannot be opened.
     guard let size = try? store.read({ try RegistryNode(store).historySize() }), size.isNotable else { return nil }
-    let text = QuotedCommands.own.completed(size.advice())
+    let text = QuotedCommand.aimingAll(in: size.advice(), at: .here)
     return Finding(check: "history", result: isShort ? .warn : .ok, text: text, isNotice: true)
   }
 
@@ -146,11 +146,12 @@ struct Checkup {
             .fail(
               "log", .integrity,
               "\(name) is frozen: two conflicting signatures were seen, and it accepts no more blocks",
-              hint: "`hc-log verify \(name)` shows more; restore a backup"))
+              hint: "\(here: "hc-log verify \(name)") shows more; restore a backup"))
         }
         for file in try store.lostFiles(of: record.key) where file.condition != .damaged {
           guard let problem = file.problem else { continue }
-          try report(.warn("log", "\(name): \(problem)", hint: "`hc-drive info` says how the store finds it again"))
+          try report(
+            .warn("log", "\(name): \(problem)", hint: "\(here: "hc-drive info") says how the store finds it again"))
         }
       } catch let error as any ToolErrorConvertible {
         isSound = false
@@ -174,7 +175,7 @@ struct Checkup {
       let node = try store.read { try NodeReport(RegistryNode(store), directory: directory, live: answer, options) }
       for finding in RegistryFindings(report: node, options: options).all { try report(finding) }
     } catch RegistryNodeError.notInitialized {
-      try report(.warn("registry", "the store holds no registry", hint: "`registry-admin init` creates one"))
+      try report(.warn("registry", "the store holds no registry", hint: "\(here: "registry-admin init") creates one"))
     } catch {
       try report(.fail("registry", error))
     }

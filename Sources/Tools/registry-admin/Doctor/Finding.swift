@@ -39,7 +39,7 @@ struct Finding {
     var object = JSONObject([
       ("check", .string(check)), ("result", .string(result.rawValue)), ("text", .string(text)),
     ])
-    object["hint"] = hint.map { .string(QuotedCommands.own.completed($0)) }
+    object["hint"] = hint.map { .string($0) }
     return .object(object)
   }
 }

@@ -53,8 +53,8 @@ struct RegistryFindings {
       let moved = NodeWait.newAddressAdvice
       let hint =
         problem.knownReason == .silent
-        ? "start it; \(moved); if it is permanently lost, `registry-admin rotate \(options.text(problem.keys[0])) NEW`"
-        : "start the missing indexers; \(moved); if they are permanently lost, `registry-admin recover-quorum --dry-run`"
+        ? "start it; \(moved); if it is permanently lost, \(here: "registry-admin rotate \(options.text(problem.keys[0])) NEW")"
+        : "start the missing indexers; \(moved); if they are permanently lost, \(here: "registry-admin recover-quorum --dry-run")"
       return Finding.warn("members", report.nodes.beside(problem.text), hint: hint)
     }
     guard problems.isEmpty else { return problems }
@@ -64,7 +64,7 @@ struct RegistryFindings {
 
   private var backups: [Finding] {
     guard let neglect = report.status.clusterBackup?.neglect else { return [] }
-    return [.warn("backup", neglect, hint: ClusterBackupStatus.remedy)]
+    return [.warn("backup", neglect, hint: QuotedCommand.aimingAll(in: ClusterBackupStatus.remedy, at: .here))]
   }
 
   private var protections: [Finding] {

@@ -19,7 +19,7 @@ extension RegistryNode {
   func newestDefinition() throws -> Definition {
     let unknown = ToolError(
       .temporary, "the node has not got the schema from its peers yet",
-      hint: "let it run; `registry-admin status` shows what it waits for")
+      hint: "let it run; \(here: "registry-admin status") shows what it waits for")
     guard base.info.members > 0 else { throw unknown }
     do { return try records.definition() } catch LogError.blockNotAvailable { throw unknown }
   }

@@ -86,7 +86,7 @@ struct KnownNodes {
 
   func warnOfEndingBackups(with lost: Fixed32, _ options: OutputOptions) {
     Messages.warning(ClusterBackupStatus.warning(ofRemoving: beside(options.text(lost))))
-    Messages.hint(ClusterBackupStatus.remedy)
+    Messages.hint(QuotedCommand.aimingAll(in: ClusterBackupStatus.remedy, at: .here))
   }
 
   /// Warns if the cluster cannot do without a running member that leaves it.
@@ -123,7 +123,14 @@ struct KnownNodes {
     let name: (Fixed32) -> String = {
       if case .otherKey = refusal.reason { options.text($0) } else { beside(options.text($0)) }
     }
-    return ToolError(.refused, refusal.text(name), hints: refusal.hints(force: "--force") { options.text($0) })
+    let place: QuotedCommand.Place =
+      switch refusal.reason {
+      case .lastIndexerReplaced, .keepsVote, .lockedOut, .notAWriter, .alreadyLeaving, .tooMany, .noMajority, .lastCopy:
+        .here
+      default: .elsewhere
+      }
+    let hints = refusal.hints(force: "--force") { options.text($0) }
+    return ToolError(.refused, refusal.text(name), hints: hints.map { QuotedCommand.aimingAll(in: $0, at: place) })
   }
 
   /// Whether a node is up; nil when no running node has measured it.
@@ -158,7 +165,7 @@ struct KnownNodes {
     guard !found.isEmpty else {
       throw ToolError(
         .usage, "no node is called \(name)",
-        hint: "`registry-admin status` lists the names; you can also give a node's local key")
+        hint: "\(here: "registry-admin status") lists the names; you can also give a node's local key")
     }
     let texts = found.map {
       options.text($0) + (presence($0) == .up ? " (up)" : presence($0) == .silent ? " (silent)" : "")

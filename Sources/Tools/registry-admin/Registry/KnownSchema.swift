@@ -51,7 +51,7 @@ struct KnownSchema {
     let indexes =
       incomplete.isEmpty && unerased.isEmpty && isUnfinished
       ? ["a dropped index is not empty yet"] : incomplete.map { "a new index of \($0) does not have all records yet" }
-    return indexes.map { ($0, "`registry-admin schema set` with the current schema completes it") }
+    return indexes.map { ($0, "\(here: "registry-admin schema set") with the current schema completes it") }
       + unerased.map(SchemaDropCommand.unerased)
   }
 }
@@ -79,7 +79,8 @@ extension Definition {
     if !missing.isEmpty { Messages.hint(hasPeers ? Self.fetchAdvice : Self.programAdvice) }
   }
 
-  static let fetchAdvice = "\(ProgramRequest.command) gets a pinned program from another member; copy any other there"
+  static let fetchAdvice =
+    "\(here: "registry-admin fetch-programs") gets a pinned program from another member; copy any other there"
   private static let programAdvice =
     "copy it there, at every member: a node waits at the first operation whose program it lacks"
 }

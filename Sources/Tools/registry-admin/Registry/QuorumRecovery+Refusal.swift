@@ -14,7 +14,7 @@ extension RecoverQuorumCommand {
         "\(before.up.count) of \(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up "
           + "and can decide: \(names(before.up))",
         hints: [
-          "`registry-admin rotate LOST NEW` replaces a lost one with their votes",
+          "\(here: "registry-admin rotate LOST NEW") replaces a lost one with their votes",
           "--force continues without the ones you named anyway",
         ])
     }

@@ -47,7 +47,8 @@ extension RecoverQuorumCommand {
     try output.flush()
     guard result != nil else { return }
     if replacement.indexers.count < 3 {
-      Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the \(plan.noun) can lose one again")
+      Messages.hint(
+        "add nodes with \(here: "registry-admin add-writer NEW"), so that the \(plan.noun) can lose one again")
     }
     if plan.outdated.isEmpty {
       let decider =

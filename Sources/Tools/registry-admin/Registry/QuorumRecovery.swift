@@ -133,8 +133,8 @@ extension RecoverQuorumCommand {
       throw ToolError(
         .refused, "\(nodes.beside(options.text(stranger))) is not an indexer, so nothing waits for it",
         hint: try node.isPlainWriter(stranger)
-          ? "leave it out: it has no vote, and `registry-admin remove-writer` removes it afterwards"
-          : "`registry-admin status` lists the indexers")
+          ? "leave it out: it has no vote, and \(here: "registry-admin remove-writer") removes it afterwards"
+          : "\(here: "registry-admin status") lists the indexers")
     }
     guard let replacement = try node.replacement(without: lost) else { throw Self.unready }
     plan.operations = [
@@ -158,10 +158,10 @@ extension RecoverQuorumCommand {
     return ToolError(
       .usage, "name all permanently lost indexers",
       hints: silent.isEmpty
-        ? ["all are up; `registry-admin status` shows what the node waits for"]
+        ? ["all are up; \(here: "registry-admin status") shows what the node waits for"]
         : [
           NodeWait.newAddressAdvice,
-          "if these are the lost ones, first run `registry-admin recover-quorum --dry-run \(names)`",
+          "if these are the lost ones, first run \(here: "registry-admin recover-quorum --dry-run \(names)")",
         ])
   }
 }

@@ -16,10 +16,10 @@ enum Recovery {
       .temporary,
       "the node may have lost the end of its log, and writes nothing until its peers confirm where the log ends",
       hints: [
-        "start it and let its peers connect; `registry-admin status` shows what it waits for",
+        "start it and let its peers connect; \(here: "registry-admin status") shows what it waits for",
         NodeWait.newAddressAdvice,
         (try? node.isWriter()) == true
-          ? "if they are lost for good, `registry-admin recover-quorum --force` continues without them; a node that returns "
+          ? "if they are lost for good, \(here: "registry-admin recover-quorum --force") continues without them; a node that returns "
             + "with more of this log then freezes it" : NodeWait.recoveryAdvice,
       ])
   }

@@ -15,7 +15,7 @@ extension RemainingAccess {
     for way in ways {
       Messages.warning(SafeText.line(way.kind == .addedThere ? nodes.beside(way.text) : way.text))
       for command in way.commands {
-        Messages.hint("to end \(way.commands.count > 1 ? "one" : "that"), run `\(command)`")
+        Messages.hint("to end \(way.commands.count > 1 ? "one" : "that"), run \(here: command)")
       }
     }
   }

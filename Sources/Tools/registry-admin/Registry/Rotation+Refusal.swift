@@ -10,7 +10,7 @@ extension RotateCommand {
     case .changing:
       ToolError(
         .refused, "another change of the indexers is in progress",
-        hint: "`registry-admin status --wait-indexed` waits for it; --force does not")
+        hint: "\(here: "registry-admin status --wait-indexed") waits for it; --force does not")
     case .noMajority(let quorum): stranding(plan, quorum)
     case .successorDown:
       ToolError(
@@ -83,7 +83,7 @@ extension RotateCommand {
     guard plan.evidence.isMeasuredUp(plan.lost) else { return [] }
     return plan.stages[0].indexers.filter { plan.evidence.isSilent($0) }.map { key in
       "did you mean \(text(key, plan))? It is \(plan.evidence.text(key)): "
-        + "`registry-admin rotate \(options.text(key)) \(options.text(plan.new))`"
+        + "\(here: "registry-admin rotate \(options.text(key)) \(options.text(plan.new))")"
     }
   }
 

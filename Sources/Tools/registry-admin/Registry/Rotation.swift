@@ -78,7 +78,8 @@ extension RotateCommand {
     guard lost != new else { throw ToolError(.usage, "a writer cannot replace itself") }
     guard let local = node.localKey, isMember(local) else { throw Recovery.unwritable(node) }
     guard members.contains(where: { $0.key == lost }) else {
-      throw ToolError(.refused, "\(text(lost)) is not a writer", hint: "`registry-admin status` lists the writers")
+      throw ToolError(
+        .refused, "\(text(lost)) is not a writer", hint: "\(here: "registry-admin status") lists the writers")
     }
     var plan = Plan(
       lost: lost, new: new,
@@ -92,7 +93,7 @@ extension RotateCommand {
       if plan.isDone { return plan }
       throw ToolError(
         .refused, "\(text(lost)) is no longer a writer",
-        hint: "`registry-admin add-writer \(options.text(new))` adds the new one")
+        hint: "\(here: "registry-admin add-writer \(options.text(new))") adds the new one")
     }
     plan.isPlain = try node.isPlainWriter(lost)
     plan.endsBackups = try nodes.backupsEnd(with: lost, successor: new, at: node)
@@ -102,7 +103,7 @@ extension RotateCommand {
     if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {
       throw ToolError(
         .refused, "\(text(new)) is already a writer",
-        hint: "`registry-admin remove-writer \(options.text(lost))` removes the other one")
+        hint: "\(here: "registry-admin remove-writer \(options.text(lost))") removes the other one")
     }
     let evidence = plan.evidence
     let replacement: MemberCheck.Replacement

@@ -112,16 +112,18 @@ struct Setup {
         "the secrets do not say which registry this is, or whether it is private, so the node lets no stranger in")
       if keys.local == keys.base {
         Messages.hint(
-          "if it has not founded the registry, delete store.db again, and run `registry-admin init --base KEY`")
+          "if it has not founded the registry, delete store.db again, and run \(here: "registry-admin init --base KEY")"
+        )
       }
       Messages.hint(
-        "start it with --peer, and a member tells it; if none does, run `registry-admin privacy public` once it writes again"
+        "start it with --peer, and a member tells it; if none does, run \(here: "registry-admin privacy public") once it writes again"
       )
     }
     guard !options.json else { return }
     if node.base.isRecovering {
       if purpose == .start { return Messages.hint(NodeWait.recoveryAdvice) }
-      Messages.hint("start the node, and let its peers connect; `registry-admin status` shows what it waits for")
+      Messages.hint(
+        "start the node, and let its peers connect; \(here: "registry-admin status") shows what it waits for")
       return Messages.hint(NodeWait.recoveryAdvice)
     }
     // The founder of the registry is a writer already.
@@ -146,7 +148,7 @@ struct Setup {
         "if the store is on another disk, mount that disk",
         "to join a cluster, add --join with what `registry-admin invite` prints on a member",
         "if no member is left, `registry-admin restore --new-cluster` takes a backup",
-        "`registry-admin init` creates a new, empty database",
+        "\(here: "registry-admin init") creates a new, empty database",
       ])
   }
 
@@ -157,7 +159,7 @@ struct Setup {
       .refused, "the store holds records that `hdb-view apply` has copied, and a new database would hide them",
       hints: [
         "for a node, name another folder with --store; with --base or --join, it gets the records from its peers",
-        "`registry-admin init` creates a database here anyway",
+        "\(here: "registry-admin init") creates a database here anyway",
       ])
   }
 
@@ -197,7 +199,7 @@ struct Setup {
     }
     do {
       guard try setup.perform(on: node, holding: found) == .earlier else { return }
-      Messages.note("\(file) is not the current schema; `registry-admin schema show` prints that")
+      Messages.note("\(file) is not the current schema; \(here: "registry-admin schema show") prints that")
     } catch let mismatch as NodeSetup.Mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"
@@ -207,7 +209,7 @@ struct Setup {
       throw ToolError(
         .refused, "the store holds \(held) with another schema than that of \(file)",
         hints: [
-          "to change it, run `registry-admin schema set \(SafeText.word(file))`; to keep it, leave out --schema",
+          "to change it, run \(here: "registry-admin schema set \(SafeText.word(file))"); to keep it, leave out --schema",
           elsewhere,
         ])
     }

@@ -38,7 +38,7 @@ struct SchemaJob {
   /// How long the indexers may take for each step.
   let milliseconds: Int64
 
-  private static let adding = "`registry-admin schema add FILE` adds a table, or its schema, to what is there"
+  private static let adding = "\(here: "registry-admin schema add FILE") adds a table, or its schema, to what is there"
 
   private struct Plan {
     var change: SchemaChange
@@ -102,7 +102,7 @@ struct SchemaJob {
       throw ToolError(
         .refused, "the store holds a registry, and what extends that has the namespace registry",
         hints: [
-          "`registry-admin schema show` prints a schema to begin with; \(Self.adding)",
+          "\(here: "registry-admin schema show") prints a schema to begin with; \(Self.adding)",
           "`registry-admin init --schema FILE` creates a database of your own, in another store",
         ])
     }
@@ -113,7 +113,7 @@ struct SchemaJob {
       throw DescriptionError(error.kind, error.description, hints: [Self.adding])
     } catch let error as DescriptionError where error.kind == .incompatible && present.isChanged {
       let hint =
-        "another node may have changed the schema: `registry-admin schema show` prints version \(present.version)"
+        "another node may have changed the schema: \(here: "registry-admin schema show") prints version \(present.version)"
       throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
     }
     if let operation = plan.change.operation {
@@ -165,7 +165,7 @@ struct SchemaJob {
       }
       throw ToolError(
         .refused, "another change of the schema came first, so this one has no effect",
-        hint: "`registry-admin schema show` prints the current schema"
+        hint: "\(here: "registry-admin schema show") prints the current schema"
           + (change.droppedName != nil ? "" : ": add your changes to it, and set it again"))
     case .unsigned(let text):
       throw ToolError(
@@ -176,7 +176,7 @@ struct SchemaJob {
             : "no node runs on this store, so the others do not hear of it: start it",
           // The same command could drop a later collection of that name.
           change.droppedName.map {
-            "the drop stays recorded; then `registry-admin schema drop \($0)` completes it, or fails if it did not hold"
+            "the drop stays recorded; then \(here: "registry-admin schema drop \($0)") completes it, or fails if it did not hold"
           }
             ?? "then run this command again: it tells whether the change holds, and fills new indexes",
         ])

@@ -54,7 +54,7 @@ struct GrantCommand: AuditedCommand {
         "give the holder's name, not a key; grant takes the key after --key")
     }
     guard name.hasPrefix(RightsLine.tokenPrefix), name.utf8.count > 32 else { return }
-    throw ValidationError("give the holder's name, not a token; `registry-admin grants` lists the names")
+    throw ValidationError("give the holder's name, not a token; \(here: "registry-admin grants") lists the names")
   }
 
   func perform() throws {
@@ -85,7 +85,7 @@ struct GrantCommand: AuditedCommand {
     do { try write(grant, token, unheard.json) } catch let error as ToolError where key == nil {
       throw ToolError(
         error.status, "the grant holds, but its token is lost: \(error.message)",
-        hint: "run this again; `\(RemainingAccess.revoking(name))` ends all grants of the name")
+        hint: "run this again; \(here: RemainingAccess.revoking(name)) ends all grants of the name")
     }
     Messages.note(
       "granted \(grant.rights.joined(separator: ", ")) to \(name)"

@@ -10,7 +10,7 @@ import ToolKit
 struct GrantsCommand: AuditedCommand {
   static let configuration = CommandConfiguration(commandName: "grants", abstract: "List the grants of the cluster.")
   static let resumingHint =
-    "revoke those in `registry-admin grants` that must not return, then run `registry-admin grants --resume`"
+    "revoke those in \(here: "registry-admin grants") that must not return, then run \(here: "registry-admin grants --resume")"
 
   @Flag(name: .customLong("resume"), help: "Reactivate the grants that a restore has suspended.")
   var resumes = false

@@ -11,7 +11,7 @@ struct RetentionCommand: AuditedCommand {
     commandName: "retention", abstract: "List or set the rules that move old versions of models to the trash.",
     discussion: "A version that has a branch or tag always stays. Of several rules, the longest prefix decides.")
   static let resumingHint =
-    "check the rules in `registry-admin retention`, then run `registry-admin retention --resume`"
+    "check the rules in \(here: "registry-admin retention"), then run \(here: "registry-admin retention --resume")"
 
   @Argument(help: "The beginning of the models' names, such as team/.")
   var prefix: String?
@@ -95,7 +95,7 @@ struct RetentionCommand: AuditedCommand {
     var rules = old.filter { $0.prefix != prefix.map { ExactText($0) } }
     if removes, rules == old {
       throw ToolError(
-        .negative, "there is no rule for \(prefix ?? "")", hint: "`registry-admin retention` lists the rules")
+        .negative, "there is no rule for \(prefix ?? "")", hint: "\(here: "registry-admin retention") lists the rules")
     }
     if let prefix, let keptCount {
       let before = old.first { $0.prefix == ExactText(prefix) }?.trashMilliseconds

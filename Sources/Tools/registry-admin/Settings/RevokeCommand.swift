@@ -51,7 +51,9 @@ struct RevokeCommand: AuditedCommand {
     guard wasGranted else {
       throw ToolError(
         .negative, "this node knows no grant for \(name); any that is still on its way will not hold",
-        hint: "`registry-admin grants` lists the names; a node's options and permissions file must be edited there")
+        hint:
+          "\(here: "registry-admin grants") lists the names; a node's options and permissions file must be edited there"
+      )
     }
     if !otherNames.isEmpty {
       Messages.warning("the same key still has the grants of \(otherNames.joined(separator: ", "))")

@@ -39,7 +39,7 @@ struct SettingChange: ParsableArguments {
     }
     throw ToolError(
       .temporary, "nothing was changed, because \(obstacle.rawValue)",
-      hint: "this needs the node and a majority of the indexers; `registry-admin status` shows which are up")
+      hint: "this needs the node and a majority of the indexers; \(here: "registry-admin status") shows which are up")
   }
 
   func read<R>(_ body: (RegistryNode) throws -> R) throws -> R {

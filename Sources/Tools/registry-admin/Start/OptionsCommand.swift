@@ -36,7 +36,7 @@ struct OptionsCommand: ParsableCommand {
   func run() throws {
     let record = NodeRecord(directory: Folder.absolute(try location.resolve().path))
     guard access(record.directory + "/store.db", F_OK) == 0 || access(record.savedPath, F_OK) == 0 else {
-      throw ToolError.missingStore(record.directory, hint: "`registry-admin init` makes a new, empty one")
+      throw ToolError.missingStore(record.directory, hint: "\(here: "registry-admin init") makes a new, empty one")
     }
     let expected = try record.protections()
     if let name = forgotten.first(where: { Protection(rawValue: $0) == nil }) {
@@ -55,7 +55,8 @@ struct OptionsCommand: ParsableCommand {
   private func save(_ given: OptionList, in record: NodeRecord) throws {
     if let option = given.options.first(where: \.actsOnStore) {
       throw ToolError(
-        .usage, "\(option.name) acts on the store, and cannot be saved", hint: "`registry-admin init` takes it")
+        .usage, "\(option.name) acts on the store, and cannot be saved", hint: "\(here: "registry-admin init") takes it"
+      )
     }
     let saved = try SavedOptions(record, given: given, dropped: dropped, hasDatabase: location.hasDatabase())
     try saved.requireReadableFiles()

@@ -91,7 +91,8 @@ struct RunCommand: ParsableCommand {
     guard let saved = try SavedOptions.read(record, hasDatabase: location.hasDatabase()) else {
       throw ToolError(
         .usage, "no options are saved in \(record.directory)",
-        hints: ["`registry-admin options --listen ADDRESS` saves the first one"] + SavedOptions.hintsForCopy(record))
+        hints: ["\(here: "registry-admin options --listen ADDRESS") saves the first one"]
+          + SavedOptions.hintsForCopy(record))
     }
     for name in dropped where !saved.has(name) { Messages.warning("\(name) is not a saved option") }
     let all = try saved.filter { !dropped.contains($0.name) }.updated(with: Self.overrides(in: words))

@@ -37,7 +37,7 @@ struct SavedOptions {
 
   init(_ record: NodeRecord, given: OptionList, dropped: [String], hasDatabase: Bool) throws {
     if let name = given.names.first(where: Self.reserved.contains) {
-      throw ValidationError("\(name) cannot be saved; `registry-admin run` takes it")
+      throw ValidationError("\(name) cannot be saved; \(here: "registry-admin run") takes it")
     }
     if let name = given.names.first(where: dropped.contains) {
       throw ValidationError("only one of \(name) and --without \(name.dropFirst(2)) can be given")
@@ -167,6 +167,6 @@ struct SavedOptions {
   /// The command that starts the node of a store, for a hint.
   static func startCommand(for directory: String) -> String {
     access(NodeRecord(directory: directory).savedPath, F_OK) == 0
-      ? "`registry-admin start`" : "`registry-admin start --listen ADDRESS`"
+      ? "\(here: "registry-admin start")" : "\(here: "registry-admin start --listen ADDRESS")"
   }
 }

@@ -17,7 +17,7 @@ struct StageRestart {
     guard let last = try NodeRecord(directory: directory).optionsForRestart(of: stage) else {
       throw ToolError(
         .refused, "the options of the stage \(stage.rawValue) are not recorded in \(directory)",
-        hint: "run `\(stage.command)` with the options that the stage needs")
+        hint: "run \(here: stage.command) with the options that the stage needs")
     }
     let options = last.filter { !dropped.contains($0.name) }.updated(with: given.absolute)
     // The record has these settings as options, if the stage had them.

@@ -2,6 +2,7 @@ import ArgumentParser
 import Corestore
 import Glibc
 import JSON
+import NodeServer
 import NodeToolKit
 import RegistryNode
 import StoreToolKit
@@ -146,7 +147,9 @@ struct StartCommand: ParsableCommand {
     }
     // The usual advice, add-writer, is not for an invited node.
     return (onlyForPrograms ? programWaits : report.status.waits).map { wait in
-      guard wait.knownReason == .membership else { return "waits for " + report.nodes.beside(wait.text) }
+      guard wait.knownReason == .membership else {
+        return "waits for " + report.nodes.beside(wait.aimed(from: report.keys.local).text)
+      }
       let isCutOff = wait.text.firstRange(of: NodeWait.newClusterAdvice) != nil
       return "waits for a majority of the indexers to add it" + (isCutOff ? "; " + NodeWait.newClusterAdvice : "")
     }

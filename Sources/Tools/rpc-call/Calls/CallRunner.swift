@@ -457,7 +457,7 @@ final class CallRunner {
       RegistryMethod.waits(kind.method) || options.consistency == .settled && kind.effect == .reads
     {
       problem.hints = [
-        "a node answers once a majority of the indexers has signed; `rpc-call node-status` tells what it waits for"
+        "a node answers once a majority of the indexers has signed; \(here: "rpc-call node-status") tells what it waits for"
       ]
     } else if kind.effect != .reads, doubtCount > 0, problem.status == .temporary {
       problem.hints.append(

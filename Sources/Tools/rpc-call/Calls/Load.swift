@@ -55,12 +55,13 @@ final class Load: Sendable {
     }
     let count = servers.called.count
     let shared = isResumed ? sharedName.withLock { $0 } : nil
-    let command = "`hdb-view diff --undo --load \(LoadReference(shared ?? runName, nodeCount: count))`"
+    let command = QuotedCommand(
+      "hdb-view diff --undo --load \(LoadReference(shared ?? runName, nodeCount: count))",
+      at: isOfStore && count == 1 ? .here : .elsewhere)
     let limit =
       shared == nil
       ? ""
       : "; of the earlier runs under this key, it covers those on a terminal with the same first request and node, and no others"
-    // A message adds the user's `--store` to a quoted command, unless its words send the user to another node.
     guard count > 1 else {
       return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load" + limit
     }

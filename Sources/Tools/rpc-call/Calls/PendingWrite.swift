@@ -2,6 +2,7 @@ import ByteCoding
 import JSON
 import ProtomuxRPC
 import RegistryCalls
+import ToolKit
 
 /// What users are told of a write of which nobody knows yet whether it holds.
 enum PendingWrite {
@@ -15,7 +16,7 @@ enum PendingWrite {
 
   static let lookFirst = "a second time could change the result: look at the records before you call again"
 
-  static let note = "not decided: --wait-signed waits for that, and `rpc-call outcome` tells it by the ticket"
+  static let note = "not decided: --wait-signed waits for that, and \(here: "rpc-call outcome") tells it by the ticket"
 
   /// What the output says of a write with a ticket.
   static func members(_ ticket: [UInt8], expectsRefusal: Bool, keyText: (Fixed32) -> String) -> [(String, JSON)] {
@@ -32,6 +33,6 @@ enum PendingWrite {
   }
 
   static func hint(_ ticket: [UInt8]) -> String {
-    "`rpc-call outcome` with the ticket '\(String(decoding: ticket, as: UTF8.self))' tells at any node whether it holds"
+    "\(here: "rpc-call outcome") with the ticket '\(String(decoding: ticket, as: UTF8.self))' tells at any node whether it holds"
   }
 }

@@ -160,10 +160,11 @@ struct ServerLink {
     if lastCause == .rejection { return ChannelOptions.hint(offers: offers) }
     guard lastCause == .hangUp else {
       if settings.isOfStore {
-        return "is the node of this store running? `registry-admin status` tells, and `registry-admin start` resumes it"
+        return
+          "is the node of this store running? \(here: "registry-admin status") tells, and \(here: "registry-admin start") resumes it"
       }
       return settings.servers.count == 1
-        ? "is the server running? `rpc-call --ping` with the same server tells more" : nil
+        ? "is the server running? \(here: "rpc-call --ping") with the same server tells more" : nil
     }
     guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
     return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "

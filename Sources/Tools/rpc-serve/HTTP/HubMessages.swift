@@ -13,7 +13,8 @@ extension Hub {
       let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")
       // Not `FailureCode.httpStatus`: the hub's clients take its 409 to mean that a model or a branch exists, and go on.
       let statuses: [ExitStatus: Int] = [.temporary: 503, .usage: 400, .refused: 400, .negative: 400]
-      return HubError(statuses[problem.status] ?? 500, ([problem.message] + problem.hints).joined(separator: "; "))
+      let text = ([problem.message] + problem.hints).joined(separator: "; ")
+      return HubError(statuses[problem.status] ?? 500, CommandTarget.ofProcess.hidingStore(in: text))
     }
     self.init(settings, access: access)
   }

@@ -7,6 +7,7 @@ import HypercoreCrypto
 import ProtomuxRPC
 import RegistryClient
 import RegistryNode
+import Remedies
 import Transport
 
 /// Probes the addresses of a ``NamedCluster`` while a node runs: finds the node's own address, connects to the other
@@ -280,6 +281,6 @@ final class ClusterMonitor: @unchecked Sendable {
       !others.contains(where: makesBackups)
     else { return }
     let warning = ClusterBackupStatus.warning(ofRemoving: KeyIdentifier.encode(last))
-    reporter.notice("warning: \(warning): \(ClusterBackupStatus.remedy)", event: "backup-warning")
+    reporter.notice("warning: \(warning): \(ClusterBackupStatus.remedy)", event: "backup-warning", remedyAt: .here)
   }
 }

@@ -6,6 +6,7 @@ import Hypercore
 import HypercoreCrypto
 import Pipelines
 import RegistryNode
+import Remedies
 import Synchronization
 import Transport
 
@@ -154,7 +155,8 @@ package final class ConflictWatcher: @unchecked Sendable {
     (new.refused, new.replaced) = (
       new.refused - min(new.refused, old.refused), new.replaced - min(new.replaced, old.replaced)
     )
-    reporter.notice("A merge has lost writes: \(new.text). `ab-linearize conflicts` lists them", event: "conflicts")
+    reporter.notice(
+      "A merge has lost writes: \(new.text). `ab-linearize conflicts` lists them", event: "conflicts", remedyAt: .here)
     lastLine = TransportLoop.now
   }
 }

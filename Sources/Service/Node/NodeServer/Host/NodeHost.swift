@@ -9,6 +9,7 @@ package import JSON
 import Registry
 import RegistryCalls
 package import RegistryNode
+import Remedies
 import Replication
 import Synchronization
 import Transport
@@ -113,7 +114,7 @@ package final class NodeHost: @unchecked Sendable {
     self.reporter = reporter
     service.index = index.index
     assembly.onEvent = { reporter.happened($0, node) }
-    assembly.onNotice = { reporter.notice($0, event: $1) }
+    assembly.onNotice = { reporter.notice($0, event: $1, remedyAt: $1 == "no-vote" ? .here : .elsewhere) }
     assembly.onProblem = { reporter.problem($0) }
     jobs = configuration.jobs.map { JobScheduler($0, of: self, reporter, at: TransportLoop.now) }
     initialFetch = InitialFetch(self, at: TransportLoop.now)

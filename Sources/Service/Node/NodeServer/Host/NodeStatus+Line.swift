@@ -15,7 +15,8 @@ extension NodeStatus {
         + " (\(log.percent) %)"
     }
     for peer in live?.peers ?? [] { text += "; \(peer.name): \(peer.state)" }
-    for problem in memberProblems { text += "; \(problem.text)" }
-    return text + "; waits for \(waitsText)"
+    for problem in memberProblems { text += "; \(problem.aimed(from: base.localKey).text)" }
+    let aimedWaits = waits.map { $0.aimed(from: base.localKey).text }.joined(separator: "; ")
+    return text + "; waits for \(waits.isEmpty ? waitsText : aimedWaits)"
   }
 }

@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import HypercoreCrypto
 import RegistryNode
+import Remedies
 
 /// Logs the ``RemainingAccess`` of each member that is removed while the node runs. A call, a program or `--cluster` may
 /// have removed it, and only this node knows its own permissions.
@@ -19,7 +20,9 @@ struct RemovalWatch {
       let access = try? host.node.base.reading { RemainingAccess(of: key, at: host.node, live, readsLog: false) }
       for way in access?.ways ?? [] {
         let commands = way.commands.map { "; `\($0)`" }.joined()
-        host.reporter.notice("after the removal of \(card.name): \(way.text)\(commands)", event: "remaining-access")
+        host.reporter.notice(
+          "after the removal of \(card.name): \(way.text)\(commands)", event: "remaining-access",
+          remedyAt: way.commands.isEmpty ? .elsewhere : .here)
       }
     }
   }

@@ -4,6 +4,7 @@ package import JSON
 package import Logging
 import Registry
 import RegistryNode
+package import Remedies
 import Synchronization
 import Transport
 
@@ -171,8 +172,13 @@ package final class Reporter: Sendable {
   }
 
   /// Reports something that an operator should know.
-  package func notice(_ text: String, event: String, isBare: Bool = false) {
-    say(text, ["event": .string(event), "message": .string(text)], isBare: isBare)
+  ///
+  /// - Parameter place: where the commands in the text must run.
+  package func notice(
+    _ text: String, event: String, isBare: Bool = false, remedyAt place: QuotedCommand.Place = .elsewhere
+  ) {
+    say(
+      QuotedCommand.aimingAll(in: text, at: place), ["event": .string(event), "message": .string(text)], isBare: isBare)
   }
 
   /// Reports that the node probably does not run as its operator has intended.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import Remedies
 
 extension ToolCommand {
   /// Runs the tool with the arguments of the process.
@@ -7,6 +8,7 @@ extension ToolCommand {
     do {
       try FirstProcess.stepAside()
       let arguments = try MessageOptions.current.get().rest
+      CommandTarget.ofProcess = CommandTarget(tool: Messages.tool, arguments: ProcessArguments.rest)
       ProcessArguments.warn()
       // Other programs may mean something else by the options that take lists in our tools.
       var command = try parse(self is any ToolHelp.Type ? ProcessArguments.rest : arguments)

@@ -39,7 +39,7 @@ public enum Messages {
 
   public static func report(_ problem: ToolError) {
     guard options.form == .text else {
-      let hints = problem.hints.map { JSON.string(QuotedCommands.own.completed($0)) }
+      let hints = problem.hints.map { JSON.string($0) }
       return write(
         .error, problem.message, [("status", .integer(Int64(problem.status.rawValue))), ("hints", .array(hints))])
     }
@@ -64,10 +64,9 @@ public enum Messages {
       }
       if isLeftOut { return }
     }
-    var text = QuotedCommands.own.completed(text)
     guard options.form == .text else { return writeObject(kind, text, details) }
     var line = Progress.erasure
-    text = Terminal.errorIsTerminal ? SafeText.terminal(SafeText.message(text)) : SafeText.message(text)
+    let text = Terminal.errorIsTerminal ? SafeText.terminal(SafeText.message(text)) : SafeText.message(text)
     for part in text.split(separator: "\n", omittingEmptySubsequences: false) {
       line += LogTime.prefix + tool + ": "
       if kind != .note {

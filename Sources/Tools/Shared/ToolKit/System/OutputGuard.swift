@@ -1,5 +1,6 @@
 internal import CStatx
 import Glibc
+import Remedies
 import Synchronization
 
 /// Keeps a tool from overwriting its own input, the files of any store, and those in which its store has left blocks.
@@ -95,8 +96,8 @@ public enum OutputGuard {
     ToolError(
       .refused, "\(name) was imported in place, and may be the only copy of a file of a drive",
       hints: [
-        "`hc-drive import FOLDER DRIVE` without --in-place gives the store a copy; or write somewhere else",
-        "`hc-drive free DRIVE` gives up files that only earlier versions have",
+        "\(here: "hc-drive import FOLDER DRIVE") without --in-place gives the store a copy; or write somewhere else",
+        "\(here: "hc-drive free DRIVE") gives up files that only earlier versions have",
       ])
   }
 
