@@ -194,22 +194,15 @@ extension Change {
     guard var record = stored.record, let fields = collection.types.structure(collection.type)?.fields else {
       return stored
     }
+    // The conditions come first, so that a refusal names the one with which the caller has guarded a sum.
+    for step in steps { try checkCondition(of: step, on: fields[step.position].name, in: stored) }
     for step in steps {
       let (name, type) = (fields[step.position].name, fields[step.position].type)
-      func unmet(_ comparison: Criterion.Comparison) -> Misfit {
-        guard comparison == .ne else { return Misfit(cause: "has another \(name)") }
-        return Misfit(cause: stored[name].isAbsent ? "has no \(name) to compare" : "has the \(name) that ne excludes")
-      }
       switch step.action {
       case .set: record[name] = value[name]
       case .merge:
         record[name] = try collection.types.merge(
           value[name], step.operand, into: record[name], of: fields[step.position])
-      case .require(let comparison) where !collection.allows(step.action, at: step.position):
-        let isEqual = stored[name] == step.operand[name]
-        guard comparison == .eq ? isEqual : !isEqual && !stored[name].isAbsent else {
-          throw unmet(comparison)
-        }
       case .add, .subtract:
         let sum = (record[name].double ?? 0) + (step.operand[name].double ?? 0) * (step.action == .add ? 1 : -1)
         let range =
@@ -218,10 +211,7 @@ extension Change {
           : type == "int" ? 1 - 0x1p52...0x1p52 - 1 : -.greatestFiniteMagnitude...(.greatestFiniteMagnitude)
         guard range.contains(sum) else { throw Misfit(cause: "would have a \(name) that \(type) cannot hold") }
         record[name] = .number(sum == 0 ? 0 : sum)
-      case .require(let comparison):
-        guard let field = try? collection.field(name),
-          Criterion(field, comparison, step.operand[name]).holds(for: stored)
-        else { throw unmet(comparison) }
+      case .require: break
       }
     }
     // Patches of several nodes could make a record that no block holds, which would stop all members.
@@ -231,6 +221,30 @@ extension Change {
     return .object(record)
   }
 
+  /// Refuses the stored record if the step is a condition that the record does not meet.
+  private func checkCondition(of step: PatchStep, on name: String, in stored: Value) throws(Misfit) {
+    guard case .require(let comparison) = step.action else { return }
+    if collection.allows(step.action, at: step.position) {
+      // A field that cannot be compared meets no condition.
+      let field = try? collection.field(name)
+      if let field, Criterion(field, comparison, step.operand[name]).holds(for: stored) { return }
+    } else {
+      let isEqual = stored[name] == step.operand[name]
+      if comparison == .eq ? isEqual : !isEqual && !stored[name].isAbsent { return }
+    }
+    switch comparison {
+    case .eq: throw Misfit(cause: "has another \(name)")
+    case .ne:
+      throw Misfit(cause: stored[name].isAbsent ? "has no \(name) to compare" : "has the \(name) that ne excludes")
+    default:
+      // The field and the comparison identify the condition, too, if its value is long or has no JSON.
+      let limit = (try? collection.json(step.operand))?[name]?.text() ?? ""
+      let shownLimit = (1...Self.maximumQuotedSize).contains(limit.utf8.count) ? " " + limit : ""
+      throw Misfit(cause: "fails the condition \(name) \(comparison.rawValue)\(shownLimit)")
+    }
+  }
+
+  private static let maximumQuotedSize = 64
   private static let maximumPatchedSize = 1 << 20
 
   /// The patch as ``RecordCollection/patch(_:)`` reads it.
