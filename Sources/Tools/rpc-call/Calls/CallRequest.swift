@@ -8,6 +8,8 @@ struct CallRequest: Sendable {
 
   /// The members by which the user knows the request, such as the key of its record. The result line repeats them.
   var label = JSONObject()
+  /// Whether this tool has made the key in ``label``, which the user therefore does not know yet.
+  var hasMadeKey = false
   var body: [UInt8]
   /// The puts and deletes that it asks for, if it is for a described database.
   var changes: [NamedChange] = []

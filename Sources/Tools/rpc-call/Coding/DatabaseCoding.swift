@@ -148,6 +148,7 @@ struct DatabaseCoding: MethodCoding {
     if !form.isPlain { json = form.request(changes) }
     var request = try CallRequest(body: json.utf8(), limit: RegistryMethod.maximumWriteSize)
     (request.changes, request.label) = (changes, label)
+    request.hasMadeKey = label.count > 0
     if case .write = method, let given { request.asksForRecords = try WrittenRecords.areAsked(in: given) }
     request.warnings = warnings + changes.flatMap(\.warnings)
     request.isRepeatable = isRepeatable && changes.allSatisfy(\.isRepeatable)

@@ -38,7 +38,7 @@ struct AtomicWrite {
     try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
     input.tellAccount()
     let load = Load(lookup)
-    var report = BatchReport(coding: lookup.coding, options: options, load: load)
+    var report = BatchReport(lookup, options: options, load: load, changesInCall: write.changes.count)
     guard let first = write.changes.first else { return report.finish() }
     let json = WriteForm(returns: lookup.form.returns || write.asksForRecords).request(write.changes)
     var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))

@@ -50,7 +50,7 @@ struct BatchCalls {
     if !lookup.presumesRegistry || !first.hasCall { try readOn() }
     let total = Progress.isShown(always: showsProgress) ? StandardInput.lineCount() : nil
     var progress = Progress(lookup.settings.method, total: total, always: showsProgress)
-    var report = BatchReport(coding: lookup.coding, options: options, once: settings.once, load: load)
+    var report = BatchReport(lookup, options: options, once: settings.once, load: load)
     func note(_ tally: BatchTally) {
       guard kind.effect != .reads else { return }
       let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once, load: load)

@@ -2,6 +2,8 @@ import JSON
 import ToolKit
 
 /// Prints a line for each call of a batch, and sums up at the end.
+///
+/// The brief form of a load leaves out the lines that say only that a write has succeeded, and counts those writes instead.
 struct BatchReport {
   private let coding: any MethodCoding
   private let options: OutputOptions
@@ -11,10 +13,16 @@ struct BatchReport {
   private var status = ExitStatus.success
   private var undecidedCount = 0
   private var expectedRefusalCount = 0
+  /// Nil unless the batch is a load in the brief form.
+  private var summary: LoadSummary?
   private(set) var tally = BatchTally()
 
-  init(coding: any MethodCoding, options: OutputOptions, once: OnceKey? = nil, load: Load? = nil) {
-    (self.coding, self.options, self.once, self.load) = (coding, options, once, load)
+  /// - Parameter changesInCall: how many requests of the input each call carries.
+  init(_ lookup: MethodLookup, options: OutputOptions, once: OnceKey? = nil, load: Load?, changesInCall: Int = 1) {
+    (self.coding, self.options, self.once, self.load) = (lookup.coding, options, once, load)
+    let isBriefLoad = output.isBrief && !options.json && coding.kind.effect != .reads
+    guard isBriefLoad else { return }
+    summary = LoadSummary(coding.kind, waitsUntilSigned: lookup.settings.waitsUntilSigned, changesInCall: changesInCall)
   }
 
   /// How to continue after a failure, unless the generated key of `--once` has its own advice.
@@ -36,9 +44,12 @@ struct BatchReport {
       if call.request.ticket != nil { undecidedCount += 1 }
       if call.request.expectsRefusal { expectedRefusalCount += 1 }
       tally.add(outcome, line: place, isReplayed: call.request.isReplayed)
-      lines.append(line(call.request, outcome))
+      summary?.add(call.request, outcome)
+      let isHidden = summary != nil && LoadSummary.isBareSuccess(call.request, outcome)
+      if !isHidden { lines.append(line(call.request, outcome)) }
     }
     counted(tally)
+    if output.isTerminal, !lines.isEmpty { Progress.erase() }
     for line in lines { try output.line(line) }
     try output.flush()
   }
@@ -46,15 +57,17 @@ struct BatchReport {
   func finish() -> ExitStatus {
     if tally.count == 0 { Messages.warning("\(StandardInput.name) has no request") }
     noteOutcomes()
-    if let summary = tally.summary { Messages.error(summary) }
+    if let failures = tally.summary { Messages.error(failures) }
     if let next = next(after: status) { Messages.hint(next) }
     if let undo { Messages.note(undo) }
+    if let sentence = summary?.sentence(isComplete: true) { Messages.note(sentence) }
     return ending(status)
   }
 
   /// The reason why the batch ended matters more than the failures of single calls.
   func completing(_ error: ToolError) -> ToolError {
     noteOutcomes()
+    if let sentence = summary?.sentence(isComplete: false) { Messages.note(sentence) }
     return ToolError(
       ending(error.status), error.message, hints: error.hints + [next(after: error.status), undo].compactMap(\.self))
   }

@@ -114,9 +114,14 @@ struct RPCCallTool: ToolCommand {
   @Argument(help: "The request as JSON (default: standard input, if one is needed); - reads many, like --batch.")
   var json: String?
 
+  /// A shell makes several words of JSON without quotes, at its spaces and commas.
+  @Argument(help: .private)
+  var surplus: [String] = []
+
   private var isBatch: Bool { batch || json == "-" }
 
   func validate() throws {
+    if let word = surplus.first { throw ValidationError("unexpected argument '\(word)'; \(SingleRequest.quotingHint)") }
     if registry.base == nil { try ServerArgument.requireKeys(servers, option: "--server") }
     if store == "" { throw ValidationError("--store is empty") }
     if retries < 0 { throw ValidationError("--retries must be at least 0") }

@@ -14,7 +14,12 @@ struct SingleCall {
     switch lookup.coding.outcome(of: call, keyText: options.text) {
     case .success(let value): answer = value
     case .failure(let failure):
-      if failure.status == .negative { return .negative }
+      if failure.status == .negative {
+        // A missing record is an answer, so --quiet leaves only the exit status.
+        let isMissing = failure.message == CallFailure.notFound.message
+        Messages.note("\(lookup.settings.method): \(isMissing ? "there is no such record" : failure.message)")
+        return .negative
+      }
       var error = failure.toolError(lookup.settings)
       if failure.code == RPCError.Code.unknownMethod.rawValue { error.hints += lookup.hints }
       if let ticket = call.request.ticket { error.hints.append(PendingWrite.hint(ticket)) }

@@ -15,12 +15,15 @@ struct SingleRequest {
   private var input: RequestInput?
   private var warning: String?
 
+  static let quotingHint = #"a request is a JSON object in single quotes, such as '{"FIELD":"VALUE"}'"#
+
   init(_ method: String, argument: String?) throws(ToolError) {
     self.method = method
     guard let argument else { return }
     do { self.argument = .some(try JSON(parsingExactly: Array(argument.utf8))) } catch {
-      let hint = #"a request is a JSON object in single quotes, such as '{"FIELD":"VALUE"}'"#
-      throw refusal("\(error)", hints: argument.hasPrefix("{") ? [] : [hint])
+      // A shell takes the double quotes out of JSON that is not in single quotes.
+      let wasQuoted = argument.hasPrefix("{") && argument.contains("\"")
+      throw refusal("\(error)", hints: wasQuoted ? [] : [Self.quotingHint])
     }
   }
 

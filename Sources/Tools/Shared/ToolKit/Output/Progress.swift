@@ -79,7 +79,8 @@ public struct Progress: ~Copyable {
   /// The escape sequence that erases a drawn line, or an empty text.
   static var erasure: String { isDrawn.exchange(false, ordering: .relaxed) ? "\r\u{1b}[K" : "" }
 
-  private static func erase() {
+  /// Erases the line, so that other output can take its place. The next step draws the line again.
+  package static func erase() {
     var text = erasure
     if !text.isEmpty { _ = text.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) } }
   }
