@@ -20,6 +20,14 @@ public struct NodeNames: Sendable {
   public init(
     _ keys: some Sequence<Fixed32>, labels: [Fixed32: String] = [:], text: @escaping @Sendable (Fixed32) -> String
   ) {
+    self.init(keys, labels: labels, leastPrefixLength: 4, text: text)
+  }
+
+  /// The same, with at least so many characters of each key.
+  package init(
+    _ keys: some Sequence<Fixed32>, labels: [Fixed32: String], leastPrefixLength: Int,
+    text: @escaping @Sendable (Fixed32) -> String
+  ) {
     self.keys = Set(keys).sorted()
     var counts: [ExactText: Int] = [:]
     let escaped = labels.mapValues { DisplayText.escape($0) }
@@ -27,7 +35,7 @@ public struct NodeNames: Sendable {
     self.labels = escaped.filter { counts[$0.value] == 1 && !$0.value.isEmpty }
     self.text = text
     let texts = self.keys.map { text($0) }.sorted()
-    var longest = 4
+    var longest = leastPrefixLength
     for (a, b) in zip(texts, texts.dropFirst()) {
       longest = max(longest, zip(a.utf8, b.utf8).prefix { $0 == $1 }.count + 1)
     }
@@ -36,8 +44,11 @@ public struct NodeNames: Sendable {
 
   public func full(_ key: Fixed32) -> String { text(key) }
 
+  /// The beginning of a writer's key, even if the writer has a label.
+  package func shortKey(_ key: Fixed32) -> String { String(text(key).prefix(prefixLength)) }
+
   /// The short name of a writer.
-  public func callAsFunction(_ key: Fixed32) -> String { labels[key] ?? String(text(key).prefix(prefixLength)) }
+  public func callAsFunction(_ key: Fixed32) -> String { labels[key] ?? shortKey(key) }
   /// The short name of a node.
   public func callAsFunction(_ node: Checkout) -> String { "\(self(node.key)):\(node.length)" }
   /// The short names of nodes, separated by blanks.

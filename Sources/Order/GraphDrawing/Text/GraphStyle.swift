@@ -8,6 +8,8 @@ public struct GraphStyle: Sendable {
   public var hasColour: Bool
   /// Whether to show the beginning of each value.
   public var showsValues: Bool
+  /// Whether keys are shortened, and a value takes the room of the votes and of the count of nodes that became final.
+  package var isBrief = false
 
   /// Makes a style. The minimum width is 20.
   public init(width: Int, isASCII: Bool = false, hasColour: Bool = false, showsValues: Bool = false) {

@@ -52,7 +52,13 @@ public struct GraphText {
       }
       var text = TextLine(style)
       text.add("column \(place + 1)  \(names(lane.key))", colour: Self.colour(place))
-      text.add("  \(lane.role.rawValue)  \(names.full(lane.key))")
+      if style.isBrief {
+        let nameWidth = graph.lanes.prefix(layout.columnCount).map { DisplayText.width(names($0.key)) }.max() ?? 0
+        text.add(String(repeating: " ", count: nameWidth - DisplayText.width(names(lane.key))))
+        text.add("  " + lane.role.rawValue + (names.labels[lane.key] == nil ? "" : ", key " + names.shortKey(lane.key)))
+      } else {
+        text.add("  \(lane.role.rawValue)  \(names.full(lane.key))")
+      }
       try line(text.text())
     }
   }
@@ -68,11 +74,16 @@ public struct GraphText {
     if !others.isEmpty { line.add(style.isASCII ? " <-" : " ←") }
     for edge in others where !line.isFull { line.add(" " + names(edge.node)) }
     if row.batch > 1 { line.add("  +\(Self.number(Int(clamping: row.batch - 1)))") }
-    if let yields = row.yields { line.add("  yields \(Self.number(yields))") }
+    let hasValue = row.valueLength != nil
+    let showsVotes = !(style.isBrief && style.showsValues && hasValue)
+    if showsVotes, let yields = row.yields { line.add("  yields \(Self.number(yields))") }
     if row.isMerge { line.add("  merge") }
-    if !row.votesFor.isEmpty { line.add("  votes") }
-    for vote in row.votesFor where !line.isFull { line.add(" " + names(vote)) }
-    if style.showsValues, !line.isFull {
+    if showsVotes, !row.votesFor.isEmpty {
+      line.add("  votes")
+      for vote in row.votesFor where !line.isFull { line.add(" " + names(vote)) }
+    }
+    // The hollow symbol of a node already says that it has no value.
+    if style.showsValues, hasValue || !style.isBrief, !line.isFull {
       line.add("  " + (row.preview(limit: style.width, isASCII: style.isASCII) ?? "ack"))
     }
     return line.text()

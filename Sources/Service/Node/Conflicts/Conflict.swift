@@ -1,6 +1,6 @@
 package import ByteCoding
 import CompactEncoding
-import Database
+package import Database
 import Hypercore
 package import HypercoreCrypto
 package import JSON
@@ -18,7 +18,7 @@ package struct Conflict {
   let cause: Cause
   /// The heads of the order that has decided the conflict. Only a write that has seen them all can know of the conflict.
   let heads: [Checkout]
-  private let definition: Definition
+  package let definition: Definition
 
   fileprivate init(_ mark: ConflictMark, _ cache: StepCache) throws {
     let lost = try cache.writes(after: mark.loser.place)

@@ -8,6 +8,8 @@ public struct UnreadMessage: ToolErrorConvertible {
   public var seq: UInt64
   public var error: DecodingError
   public var isDecrypted: Bool
+  /// Whether the block is readable text, which an encrypted block never is.
+  private var isText = false
 
   public init(log: String, seq: UInt64, _ error: DecodingError, isDecrypted: Bool = false) {
     self.log = log
@@ -16,12 +18,24 @@ public struct UnreadMessage: ToolErrorConvertible {
     self.isDecrypted = isDecrypted
   }
 
+  /// The same for a caller that has the block, whose content tells more about the cause.
+  package init(log: String, seq: UInt64, block: [UInt8], _ error: DecodingError, isDecrypted: Bool = false) {
+    self.init(log: log, seq: seq, error, isDecrypted: isDecrypted)
+    isText = Terminal.isText(block)
+  }
+
   public var toolError: ToolError {
     let block = "block \(seq) of \(log)"
     if isDecrypted {
       return ToolError(
         .incompatible, "\(block) is not an Autobase message after decryption with this key",
         hint: "the key belongs to another base, or this base is not encrypted")
+    }
+    if isText {
+      return ToolError(
+        .incompatible, "\(block) is plain text, not an Autobase message",
+        hint: "only the logs of a base's writers hold such messages; "
+          + "to merge logs of your own, write them with ab-linearize append")
     }
     switch OplogMessage.unknownVersion(error) {
     case .some(let version) where seq > 0 || version <= Self.highestLikelyVersion:

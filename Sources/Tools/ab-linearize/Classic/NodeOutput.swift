@@ -43,7 +43,8 @@ final class NodeOutput {
   func write(_ item: Item) throws {
     switch item {
     case .record(let record): try records?.write(.node(record))
-    case .line(let line): try lines.line(line)
+    case .line(let line):
+      try lines.line(lines.briefWidth.map { BriefText.cut(SafeText.terminal(line), to: $0) } ?? line)
     }
   }
 

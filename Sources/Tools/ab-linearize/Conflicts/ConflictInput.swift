@@ -20,13 +20,14 @@ struct ConflictInput {
   /// The writes that were ignored in a replayed order.
   private var skipped: [Checkout] = []
 
-  init(_ sources: LogSources, hex: Bool) throws {
+  init(_ sources: LogSources, hex: Bool, isBrief: Bool) throws {
     let noDatabase = ToolError(.usage, "conflicts needs the logs of a registry or database")
     if let (store, isKept) = try sources.openBase(), isKept,
       case let base = try store.read({ try sources.base.open(store) }), OplogEncryption(base) == nil
     {
       guard let extent = try unlessAbsent({ try StoredSignedOrder.Extent(base) }) else { throw noDatabase }
-      (order, names) = try (StoredSignedOrder(store, extent), WriterNames(store).drawn(base.writers(), hex: hex))
+      order = try StoredSignedOrder(store, extent)
+      names = try WriterNames(store).shown(base.writers(), hex: hex, isBrief: isBrief)
       directory = try sources.location.resolve().path
       return
     }
@@ -38,7 +39,8 @@ struct ConflictInput {
     let logs = try labels.logs()
     let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
     let replayed = ReplayedSignedOrder(after: logs.start?.ordered) { inputs[$0.key]?.message($0.length) }
-    (order, names) = (replayed, labels.names.drawn(Array(history.writers), hex: hex))
+    order = replayed
+    names = labels.names.shown(Array(history.writers), hex: hex, isBrief: isBrief)
     var members: Set<Fixed32> = []
     replayed.view = try labels.forEachBatch(of: history, before: history.entries.count) { batch, effect, effects in
       switch effect {

@@ -45,7 +45,8 @@ struct ConflictsCommand: ParsableCommand {
   }
 
   func run() throws {
-    let (input, output) = (try ConflictInput(sources, hex: options.hex), Output.standard())
+    let output = Output.standard()
+    let input = try ConflictInput(sources, hex: options.hex, isBrief: output.isBrief && !options.json)
     let selection = ConflictSelection(kind: kind, since: since, isOpen: isOpen || requests || dismissals)
     let finder = try ConflictFinder(input.order, since: since)
     var (gaps, counts) = (ConflictGaps(since: since), ConflictCounts())
@@ -87,29 +88,8 @@ struct ConflictsCommand: ParsableCommand {
   private func write(_ conflict: Conflict, _ input: ConflictInput, to output: Output) throws {
     guard !dismissals else { return try output.line(conflict.dismissal) }
     let json = try conflict.json(key: options.text) { input.names($0) }
-    try options.json ? output.line(json) : writeText(json, to: output)
-  }
-
-  private func writeText(_ conflict: JSON, to output: Output) throws {
-    func text(_ parts: JSON?...) -> String {
-      DisplayText.code(parts.compactMap { $0.map { $0.string ?? $0.text() } }.joined(separator: " "))
-    }
-    var table = Table()
-    table.widen(0, toFit: "replaced")
-    table.add(
-      text(conflict["outcome"] ?? conflict["kind"]),
-      text(conflict["collection"], conflict["key"], "at position", conflict["position"]))
-    for title in ["lost", "winner"] {
-      guard let side = conflict[title], let operation = side["operation"] else { continue }
-      table.add(title, text(side["entry"], operation["name"], operation["request"]))
-      if let value = side["value"], !value.isNull, value != operation["request"] {
-        table.add("", text("giving", value))
-      }
-    }
-    if let reason = conflict["reason"] { table.add("because", text(reason)) }
-    table.add("state", text(conflict["state"]) + ", id " + text(conflict["id"]))
-    try table.write(to: output)
-    try output.line()
+    guard !options.json else { return try output.line(json) }
+    try ConflictText(conflict: json, definition: conflict.definition, names: input.names).write(to: output)
   }
 }
 

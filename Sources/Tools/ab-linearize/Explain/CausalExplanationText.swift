@@ -11,10 +11,11 @@ struct CausalExplanationText {
   func write(_ item: CausalExplanation, _ operation: ShownOperation?, to output: Output) throws {
     var table = Table()
     let newer = item.count - item.index - 1
-    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
+    let key = output.isBrief ? names.shortKey(item.node.key) : options.text(item.node.key)
+    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(key)")
     table.add("place", "\(item.index) of \(item.count), \(newer) after it; this can change when log entries are added")
     table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
-    if let operation { table.add("operation", DisplayText.code(operation.text)) }
+    if let operation { table.add(operation, names, isBrief: output.isBrief) }
     if let count = item.batch.count, count > 1 {
       table.add("batch", "\(item.batch.index + 1) of \(count) that stay together")
     }

@@ -35,11 +35,12 @@ struct ExplainCommand: ParsableCommand {
 
   func run() throws {
     let order = try input.order(keptBytes: 0)
+    let isBrief = Output.standard().isBrief && !options.json
     let writes = try record.writes(in: order, limit: limit)
     switch order {
     case .history(let history, let isKnown, let labels):
       let writers = labels.names
-      let names = writers.drawn(Array(history.writers), hex: options.hex)
+      let names = writers.shown(Array(history.writers), hex: options.hex, isBrief: isBrief)
       if let writes { return try RecordExplanation(writes, labels, names, options).write(to: .standard()) }
       let nodes = try node.map { try writers.entry($0, among: Array(history.writers)) }
       let outcomes = try labels.outcomes(of: nodes, in: history)
@@ -53,7 +54,7 @@ struct ExplainCommand: ParsableCommand {
           .write(explanation, try labels.operation(node), outcomes[node], to: output)
       }
     case .causal(let logs, let base, let clock, let labels):
-      let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
+      let names = logs.names.shown(base.inputs.map(\.key), hex: options.hex, isBrief: isBrief)
       let nodes = try node.map { try logs.names.entry($0, among: base.inputs.map(\.key)) }
       try logs.naming {
         let history = try logs.read { try CausalHistory(base, from: clock, keptBytes: 0, isEnough: areFound(nodes)) }

@@ -11,10 +11,11 @@ struct ExplanationText {
   func write(_ item: NodeExplanation, _ operation: ShownOperation?, _ outcome: WriteOutcome?, to output: Output) throws
   {
     var table = Table()
-    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
+    let key = output.isBrief ? names.shortKey(item.node.key) : options.text(item.node.key)
+    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(key)")
     table.add("place", "\(item.index), " + (item.isIndexed ? "final" : "for now"))
     table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
-    if let operation { table.add("operation", DisplayText.code(operation.text)) }
+    if let operation { table.add(operation, names, isBrief: output.isBrief) }
     if let outcome { table.add("outcome", outcome.text) }
     if item.batch > 1 { table.add("batch", "\(item.batch - 1) more belong to its atomic batch") }
     let kind = item.isVote ? "an indexer: it is a vote" : "a writer, not an indexer"

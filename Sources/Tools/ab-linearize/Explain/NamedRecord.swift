@@ -66,9 +66,9 @@ struct NamedRecord {
     guard let (name, request) = definition.shown(write.message) else { return nil }
     guard let count = write.changes?.count, count > 1, let own = try? change(in: write)?.json(),
       var part = request.object
-    else { return ShownOperation(name: name, request: request) }
+    else { return ShownOperation(name: name, request: request, definition: definition) }
     (part["changes"], part["otherChanges"]) = ([own], .integer(Int64(count - 1)))
-    return ShownOperation(name: name, request: .object(part))
+    return ShownOperation(name: name, request: .object(part), definition: definition)
   }
 
   /// Whether an operation is about this record. For a program, that is taken to be so if its request has the key's

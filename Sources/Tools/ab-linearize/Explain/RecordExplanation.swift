@@ -19,26 +19,14 @@ struct RecordExplanation {
   }
 
   func write(to output: Output) throws {
-    if options.json { try output.line(json()) } else { try writeText(to: output) }
-    try output.flush()
-  }
-
-  /// The log entries of the listed writes before this one.
-  private func earlier(than write: RecordWrites.Write, seen: Bool) -> [Checkout] {
-    Set(found.writes.map(\.place)).sorted().filter { $0 < write.place && causality.has(write.place, seen: $0) == seen }
-      .map(found.history.node)
-  }
-
-  private func isFinal(_ write: RecordWrites.Write) -> Bool { write.place < found.history.indexedCount }
-
-  private var result: String {
-    if let doubt = found.doubt { return "unknown, since " + doubt }
-    guard let winner = found.winner else {
-      return found.isWhole
-        ? "none: no write has changed the record" : "none here: the record is as it was before these logs begin"
+    if options.json {
+      try output.line(json())
+    } else if output.isBrief {
+      try BriefRecordExplanation(found: found, names: names, causality: causality).write(to: output)
+    } else {
+      try writeText(to: output)
     }
-    return names(winner.node) + ", the last write that changed the record"
-      + (found.writes.allSatisfy(isFinal) ? "" : "; the order can still change")
+    try output.flush()
   }
 
   private func writeText(to output: Output) throws {
@@ -50,11 +38,14 @@ struct RecordExplanation {
     }
     for write in found.writes {
       try part { table in
-        table.add("write", "\(names(write.node)), at place \(write.place), " + (isFinal(write) ? "final" : "for now"))
+        table.add(
+          "write", "\(names(write.node)), at place \(write.place), " + (found.isFinal(write) ? "final" : "for now"))
         if let operation = write.operation { table.add("operation", DisplayText.code(operation.text)) }
         table.add("outcome", write.outcome.text + (write.replacedBy.map { ", then changed by \(names($0))" } ?? ""))
         for (title, seen) in [("had seen", true), ("had not seen", false)] {
-          if case let nodes = earlier(than: write, seen: seen), !nodes.isEmpty { table.add(title, names(nodes)) }
+          if case let nodes = found.entries(before: write, seen: seen, causality), !nodes.isEmpty {
+            table.add(title, names(nodes))
+          }
         }
         if let rival = write.rival {
           table.add("later because", causality.why(write.place, follows: rival, names).text)
@@ -63,14 +54,9 @@ struct RecordExplanation {
       try output.line()
     }
     try part { table in
-      if found.count > found.writes.count {
-        table.add("not shown", counted(found.count - found.writes.count, "earlier write") + "; --limit shows more")
-      }
-      if !found.isWhole { table.add("not known", "earlier writes: " + RecordWrites.lateStart) }
-      table.add("winner", result)
-      if found.writes.contains(where: { $0.outcome.reason == RecordWrites.onlyRefs }) {
-        table.add("versions", "`hdb-view history --versions NAME` shows where the branches and tags point")
-      }
+      for (title, text) in found.omissions { table.add(title, text) }
+      table.add("winner", found.result(names))
+      if let hint = found.hintAtVersions { table.add("versions", hint) }
       if let value = found.value { table.add("record now", value.isNull ? "none" : DisplayText.code(value.text())) }
     }
   }
@@ -80,10 +66,10 @@ struct RecordExplanation {
     let writes = try found.writes.map { write -> JSON in
       var object = JSONObject([("node", node(write.node)), ("entry", .string(names(write.node)))])
       try labels.add(to: &object, of: write.node, withOperation: false)
-      (object["index"], object["indexed"]) = (.integer(Int64(write.place)), .bool(isFinal(write)))
+      (object["index"], object["indexed"]) = (.integer(Int64(write.place)), .bool(found.isFinal(write)))
       object["operation"] = write.operation?.json
       write.outcome.add(to: &object)
-      object["seen"] = .array(earlier(than: write, seen: true).map(node))
+      object["seen"] = .array(found.entries(before: write, seen: true, causality).map(node))
       if let rival = write.rival, case let why = causality.why(write.place, follows: rival, names) {
         object["follows"] = [
           "node": node(found.history.node(rival)), "because": .string(why.reason.rawValue), "text": .string(why.text),

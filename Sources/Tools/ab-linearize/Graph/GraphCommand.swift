@@ -48,7 +48,8 @@ struct GraphCommand: ParsableCommand {
   @Flag(name: .customLong("ascii"), help: "Draw text with ASCII characters only.")
   var ascii = false
 
-  private var values: Bool { showsValues || input.spec.isGiven }
+  private var isBrief: Bool { Output.standard().isBrief && !options.json && format ?? .text == .text }
+  private var values: Bool { showsValues || input.spec.isGiven || isBrief }
 
   func validate() throws {
     if around != nil, since != nil { throw ValidationError("only one of --around and --since can be given") }
@@ -70,14 +71,17 @@ struct GraphCommand: ParsableCommand {
     switch order {
     case .history(let history, let isKnown, let labels):
       let writers = labels.names
-      let names = writers.drawn(Array(history.writers), hex: options.hex)
-      if let writes { return try draw(OrderGraph(writes), names, labels, format, isKnown: isKnown, writes.outcomes) }
+      let names = writers.shown(Array(history.writers), hex: options.hex, isBrief: isBrief && !ascii)
+      if let writes {
+        let graph = try OrderGraph(writes, briefNames: isBrief ? names : nil)
+        return try draw(graph, names, labels, format, isKnown: isKnown, writes.outcomes)
+      }
       let window = try window(writers, Array(history.writers), format)
       if let node = window.around, history.position(node) == nil { throw history.noPlace(node, names) }
       try draw(OrderGraph(history, window.selection(history, names)), names, labels, format, isKnown: isKnown)
       try LeftOver.report(history.gaps)
     case .causal(let logs, let base, let clock, let labels):
-      let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
+      let names = logs.names.shown(base.inputs.map(\.key), hex: options.hex, isBrief: isBrief && !ascii)
       let window = try window(logs.names, base.inputs.map(\.key), format)
       // Build the graph in the transaction but draw it outside, since writing may wait for the reader of the output.
       let graph = try logs.naming {
@@ -97,22 +101,36 @@ struct GraphCommand: ParsableCommand {
       limit: limit ?? (fold ? 40 : format == .ndjson ? nil : 200), isFolded: fold)
   }
 
+  /// An operation as words, or a text without quotation marks and their escapes. Nil for any other value.
+  private func briefMeaning(of row: OrderGraph.Row, _ operation: ShownOperation?, _ names: NodeNames) -> String? {
+    if let operation { return OperationText(operation, names).summary }
+    guard let start = row.value, !start.isEmpty, Terminal.isText(start) else { return nil }
+    return String(decoding: start, as: UTF8.self) + (start.count == row.valueLength ? "" : "…")
+  }
+
   private func draw(
     _ graph: OrderGraph, _ names: NodeNames, _ labels: EntryLabels, _ format: Format, isKnown: Bool = true,
     _ outcomes: [Checkout: WriteOutcome] = [:]
   ) throws {
     var graph = graph
     for row in graph.rows.indices where self.values && format != .ndjson && !record.isGiven {
-      graph.rows[row].meaning = try labels.operation(graph.rows[row].node)?.text
+      let operation = try labels.operation(graph.rows[row].node)
+      graph.rows[row].meaning = isBrief ? briefMeaning(of: graph.rows[row], operation, names) : operation?.text
+    }
+    if isBrief, ascii {
+      for row in graph.rows.indices {
+        graph.rows[row].meaning = graph.rows[row].meaning?.map { $0 == "…" ? "..." : String($0) }.joined()
+      }
     }
     let values = self.values || record.isGiven && format != .ndjson
     let output = Output.standard()
     let write = { (line: String) in try output.line(line) }
     switch format {
     case .text:
-      let style = GraphStyle(
+      var style = GraphStyle(
         width: width ?? Terminal.columns, isASCII: ascii || !Terminal.isUTF8,
         hasColour: output.hasColour, showsValues: values)
+      style.isBrief = isBrief
       try GraphText(graph, names, style).write { try output.line(drawn: $0) }
     case .dot: try GraphDot(graph, names, showsValues: values).write(write)
     case .svg: try GraphVector(graph, names, title: "Order of nodes", showsValues: values).write(write)

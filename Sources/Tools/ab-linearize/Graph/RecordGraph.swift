@@ -5,7 +5,9 @@ import ToolKit
 
 extension OrderGraph {
   /// The writes to a record. Each refers to the newest of them that it had seen, also through other log entries.
-  init(_ found: RecordWrites) throws {
+  ///
+  /// - Parameter briefNames: the names of the writers in the brief form; nil for the full form.
+  init(_ found: RecordWrites, briefNames: NodeNames?) throws {
     let (history, outcomes) = (found.history, found.outcomes)
     let places = Set(found.writes.map(\.place)).sorted()
     guard !places.isEmpty else {
@@ -16,7 +18,8 @@ extension OrderGraph {
     for (row, place) in places.enumerated() {
       guard let write = found.writes.last(where: { $0.place == place }) else { continue }
       let outcome = place == found.winner?.place ? "winner" : outcomes[write.node]?.kind.rawValue
-      rows[row].meaning = [outcome, write.operation?.text].compactMap { $0 }.joined(separator: ": ")
+      let text = briefNames.map { found.text(of: write, $0)?.summary } ?? write.operation?.text
+      rows[row].meaning = [outcome, text].compactMap { $0 }.joined(separator: ": ")
     }
   }
 }

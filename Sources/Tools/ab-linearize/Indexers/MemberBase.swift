@@ -58,7 +58,8 @@ final class MemberBase {
         for seq in copy.length..<log.length {
           let block = try log.block(at: seq)
           do { rule.systemKeys.note(try OplogMessage(decoding: block), of: log.key) } catch {
-            throw UnreadMessage(log: logs.text(log.key), seq: seq, error, isDecrypted: logs.encryption != nil)
+            throw UnreadMessage(
+              log: logs.text(log.key), seq: seq, block: block, error, isDecrypted: logs.encryption != nil)
           }
           copy.append(replicated: [block])
         }

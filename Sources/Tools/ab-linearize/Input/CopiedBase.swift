@@ -78,7 +78,8 @@ final class CopiedBase {
         message = try OplogMessage(decoding: log.block(at: seq))
       } catch let error as DecodingError where seq == 0 {
         throw UnreadMessage(
-          log: KeyIdentifier.encode(log.key), seq: seq, error, isDecrypted: log is DecryptedOplog)
+          log: KeyIdentifier.encode(log.key), seq: seq, block: try log.block(at: seq), error,
+          isDecrypted: log is DecryptedOplog)
       } catch is DecodingError {
         // The command reports this when it orders the log.
         return false

@@ -181,7 +181,8 @@ struct GraphInput: ParsableArguments {
     do {
       return try OplogMessage(decoding: block)
     } catch {
-      throw UnreadMessage(log: logs.text(key), seq: UInt64(seq), error, isDecrypted: logs.encryption != nil)
+      throw UnreadMessage(
+        log: logs.text(key), seq: UInt64(seq), block: block, error, isDecrypted: logs.encryption != nil)
     }
   }
 }

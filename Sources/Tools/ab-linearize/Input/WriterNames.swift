@@ -16,13 +16,27 @@ struct WriterNames {
 
   /// The names that drawings show.
   func drawn(_ keys: [Fixed32], hex: Bool) -> NodeNames {
+    NodeNames(keys, labels: hex ? [:] : labels(keys)) { hex ? $0.description : KeyIdentifier.encode($0) }
+  }
+
+  /// The names for an output. The brief form shortens long names, and has keys as long as the other tools show them.
+  func shown(_ keys: [Fixed32], hex: Bool, isBrief: Bool) -> NodeNames {
+    guard isBrief else { return drawn(keys, hex: hex) }
+    // An operation can add a writer whose log is not among the inputs yet.
+    let labels = hex ? [:] : ShortName.of(labels(Array(Set(keys).union(nodes.keys))))
+    return NodeNames(keys, labels: labels, leastPrefixLength: BriefText.shortKeyLength) {
+      hex ? $0.description : KeyIdentifier.encode($0)
+    }
+  }
+
+  private func labels(_ keys: [Fixed32]) -> [Fixed32: String] {
     var labels: [Fixed32: String] = [:]
     let nodes = StoredNodeNames.distinct(nodes)
-    for key in keys where !hex {
+    for key in keys {
       // An argument would lead to another writer, or to none, if a log had the name of the node.
-      labels[key] = nodes[key].flatMap { name in named(name, among: keys) == [key] ? name : nil } ?? log(key)
+      labels[key] = nodes[key].flatMap { name in namedInFull(name, among: keys) == [key] ? name : nil } ?? log(key)
     }
-    return NodeNames(keys, labels: labels) { hex ? $0.description : KeyIdentifier.encode($0) }
+    return labels
   }
 
   /// The log entry for an argument `WRITER:LENGTH`.
@@ -67,7 +81,14 @@ struct WriterNames {
       hint: (named.isEmpty ? "give more of the key: " : "give the key: ") + Self.list(found.map { names($0) }))
   }
 
+  /// The writers with a name, which may be shortened as in the brief form.
   private func named(_ text: String, among keys: [Fixed32]) -> [Fixed32] {
+    let whole = namedInFull(text, among: keys)
+    guard whole.isEmpty else { return whole }
+    return labels(keys).filter { DisplayText.escape(ShortName.of($0.value)).isExactly(text) }.keys.sorted()
+  }
+
+  private func namedInFull(_ text: String, among keys: [Fixed32]) -> [Fixed32] {
     let keys = Set(keys).sorted()
     let logs = keys.filter { key in
       log(key).map { $0.isExactly(text) || DisplayText.escape($0).isExactly(text) } == true

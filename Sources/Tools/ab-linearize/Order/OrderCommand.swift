@@ -100,6 +100,7 @@ struct OrderCommand: ParsableCommand {
   }
 
   private func form() throws -> OrderOutput.Form {
-    text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode || spec.isGiven)
+    guard text else { return .records(try StreamWriter(stream), decodes: decode || spec.isGiven) }
+    return Output.standard().isBrief ? .list(hex: hex) : .text(hex: hex)
   }
 }

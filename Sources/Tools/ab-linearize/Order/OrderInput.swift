@@ -7,6 +7,7 @@ import HypercoreCrypto
 import Pipelines
 import RecordStream
 import StoreToolKit
+import ToolKit
 
 /// The logs to order, collected from records of `hc-stream(5)`. Records of different logs may be mixed, but each log
 /// must be in sequence.
@@ -43,6 +44,8 @@ struct OrderInput {
   /// Nil when blocks need no decryption.
   private var encryption: OplogEncryption?
   private var ciphers: [Fixed32: any BlockEncryption] = [:]
+  /// The name of a log in the store from which the logs are read.
+  private var storedName: (Fixed32) -> String? = { _ in nil }
   /// Whether the user selected some of the logs. The other logs may then be unusable.
   private let isPicking: Bool
 
@@ -66,6 +69,7 @@ struct OrderInput {
       logs = try OpenLogs(sources, more, received: input.received, views: input.gappedViews)
     } else {
       logs = try open ?? OpenLogs(sources, more)
+      input.storedName = logs.name
       input.isDecrypted = logs.encryption != nil
       try logs.forEachBlock(open: { try input.open($0) }, { try input.add($0) })
     }
@@ -236,8 +240,10 @@ struct OrderInput {
     do {
       message = try OplogMessage(decoding: node.block)
     } catch {
-      let log = KeyIdentifier.encode(node.core)
-      let problem = UnreadMessage(log: log, seq: node.seq, error, isDecrypted: isDecrypted || encryption != nil)
+      let name = storedName(node.core) ?? received.names[node.core].map(SafeText.line)
+      let log = name ?? KeyIdentifier.encode(node.core)
+      let problem = UnreadMessage(
+        log: log, seq: node.seq, block: node.block, error, isDecrypted: isDecrypted || encryption != nil)
       try refuse(node.core, problem.toolError)
       return entries[place].nodes.append(node)
     }

@@ -2,6 +2,7 @@ import Autobase
 import AutobaseClassic
 import Conflicts
 import GraphDrawing
+import Hypercore
 import HypercoreCrypto
 import JSON
 import RecordStream
@@ -14,6 +15,8 @@ struct OrderOutput {
     /// - Parameter decodes: whether the records of log entries get their operations, outcomes and the names of their nodes.
     case records(StreamWriter, decodes: Bool)
     case text(hex: Bool)
+    /// The brief form of the text.
+    case list(hex: Bool)
   }
 
   private let form: Form
@@ -23,10 +26,12 @@ struct OrderOutput {
   private var values: ValueDecoder?
   /// Whether the indexers are unknown, so that no position may be called final.
   private let isUnknown: Bool
+  /// Whether a part of the text was written.
   private var hasHeader = false
   /// How many entries at the end of the first order are written; nil for all, and after that order.
   private var tail: UInt64?
   private var replayed: ReplayedEffects?
+  private var list = EntryList()
 
   init(
     _ form: Form, _ logs: OpenLogs, _ operations: OperationNames, _ described: DescribedValues?, tail: UInt64?,
@@ -54,6 +59,7 @@ struct OrderOutput {
     switch form {
     case .records(let stream, let decodes): try write(order, to: stream, decodes: decodes)
     case .text(let hex): try writeText(order, hex: hex)
+    case .list(let hex): try writeList(order, hex: hex)
     }
   }
 
@@ -63,7 +69,7 @@ struct OrderOutput {
     try replayed?.truncate(to: update.start)
     defer { replayed?.settle(update.indexedCount) }
     guard case .records(let stream, _) = form else {
-      if update.isTruncation { try Output.standard().line("\(update.start) truncate") }
+      if update.isTruncation { try writeTruncation(at: update.start) }
       return try write(update)
     }
     if update.isTruncation { try stream.write(.truncate(StreamTruncate(length: update.start))) }
@@ -71,6 +77,11 @@ struct OrderOutput {
     try stream.write(StreamOrder(length: update.count, indexedLength: update.indexedCount).record)
     try stream.flush()
     try Output.standard().flush()
+  }
+
+  private mutating func writeTruncation(at place: UInt64) throws {
+    guard case .list = form else { return try Output.standard().line("\(place) truncate") }
+    list.addTruncation(at: place)
   }
 
   func end() throws { if case .records(let stream, _) = form { try stream.end() } }
@@ -131,15 +142,42 @@ struct OrderOutput {
     try output.flush()
   }
 
+  private mutating func writeList(_ order: any OrderedRecords, hex: Bool) throws {
+    let names = logs.names.shown(logs.inputs.map(\.key), hex: hex, isBrief: true)
+    var list = list
+    defer { self.list = list }
+    // The first lines of a live order leave room for the numbers to grow, and later lines use that room.
+    let isFirstUpdate = order is LiveOrder.Update && !hasHeader
+    let growth: UInt64 = isFirstUpdate ? 1000 : 1
+    hasHeader = true
+    let newest = try logs.read { logs.inputs.map { Checkout(key: $0.key, length: max($0.length, 1) * growth) } }
+    list.reserve(place: order.count * growth, entries: newest.map { names($0) })
+    let values = try decoder()
+    let isDatabase = values.definition(operations) != nil
+    try forEach(in: order, decodes: true) { place, operation, outcome in
+      let text =
+        operation.map { OperationText($0, names).summary }
+        ?? place.value.map { ValueDecoder.description(ofUndecoded: $0, inDatabase: isDatabase) }
+        ?? (place.isVote ? "vote" : "ack")
+      try list.add(names(place.node), at: place.index, isIndexed: place.isIndexed, text, outcome)
+    }
+    try list.flush()
+  }
+
+  private mutating func decoder() throws -> ValueDecoder {
+    try values?.renew()
+    let decoder = try values ?? ValueDecoder(logs, described)
+    values = decoder
+    return decoder
+  }
+
   private mutating func forEach(
     in order: any OrderedRecords, decodes: Bool, _ body: (OrderPlace, ShownOperation?, WriteOutcome?) throws -> Void
   ) throws {
     let first = firstIndex(in: order)
     guard decodes else { return try order.forEach { if $0.index >= first { try body($0, nil, nil) } } }
     let stored = order as? StoredOrder
-    try self.values?.renew()
-    let values = try self.values ?? ValueDecoder(logs, described)
-    self.values = values
+    let values = try decoder()
     if stored?.isCopy != false, replayed == nil, described == nil {
       (replayed, operations) = (try ReplayedEffects(logs, isKnown: !isUnknown), OperationNames(after: logs.start?.view))
     }

@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import RecordStream
 
 /// An order, with the records that are written for it.
@@ -23,6 +24,13 @@ struct OrderPlace {
   let batch: UInt64
   let value: [UInt8]?
   let record: StreamNode?
+
+  /// Whether an indexer has written the log entry: it has signatures, or else begins the base.
+  var isVote: Bool {
+    // The block of a classic input has another layout, and is no vote.
+    guard let block = record?.block, let message = try? OplogMessage(decoding: block) else { return false }
+    return message.checkpoint != nil || message.heads.isEmpty
+  }
 }
 
 /// The order of logs that are in memory as a whole.

@@ -53,7 +53,7 @@ struct ToldStatus {
             hints: [logs.wholeCopyCommand.map { "\($0) completes the copy" }].compactMap(\.self))
         }
         do { _ = try OplogMessage(decoding: block) } catch {
-          throw UnreadMessage(log: logs.text(log.key), seq: 0, error, isDecrypted: logs.encryption != nil)
+          throw UnreadMessage(log: logs.text(log.key), seq: 0, block: block, error, isDecrypted: logs.encryption != nil)
         }
       }
       throw ToolError(

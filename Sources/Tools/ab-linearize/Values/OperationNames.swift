@@ -10,6 +10,8 @@ import Registry
 struct ShownOperation {
   let name: String
   let request: JSON
+  /// The database that has the operation; nil if the files of another program describe it.
+  var definition: Definition?
 
   var text: String { "\(name) \(request.text())" }
   var json: JSON { ["name": .string(name), "request": request] }
@@ -41,7 +43,7 @@ struct OperationNames {
 
   func callAsFunction(_ value: [UInt8]?) -> ShownOperation? {
     guard let value, let shown = definition?.shown(value) else { return nil }
-    return ShownOperation(name: shown.name, request: shown.request)
+    return ShownOperation(name: shown.name, request: shown.request, definition: definition)
   }
 
   /// Takes the value at a place in the order. Forgets those that were noted at this place and later ones.

@@ -1,3 +1,4 @@
+import ByteCoding
 import Registry
 import ToolKit
 
@@ -39,6 +40,16 @@ final class ValueDecoder {
       once { Messages.note("values of an unknown schema are shown as bytes; --spec DIR names their program's files") }
     }
     return nil
+  }
+
+  /// Describes a value that is no operation: as text if it is text, and otherwise by its size.
+  static func description(ofUndecoded value: [UInt8], inDatabase: Bool) -> String {
+    if Terminal.isText(value), !value.isEmpty { return SafeText.line(String(decoding: value, as: UTF8.self)) }
+    let size = counted(value.count, "byte")
+    var reader = Reader(value.span.bytes)
+    // A value that does not begin with a number has no id to show.
+    guard inDatabase, let id = try? reader.uint() else { return size }
+    return "unknown operation with the id \(id), \(size)"
   }
 
   private func once(_ tell: () -> Void) {

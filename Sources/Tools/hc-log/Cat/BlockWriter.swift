@@ -55,7 +55,7 @@ final class BlockWriter {
       do {
         record = try StreamNode(core: source.key, seq: index, fork: source.fork, block: block)
       } catch {
-        throw UnreadMessage(log: source.text, seq: index, error)
+        throw UnreadMessage(log: source.text, seq: index, block: block, error)
       }
       try stream.write(.node(record))
     }

@@ -336,7 +336,7 @@ final class ViewBuilder {
     do {
       return try OplogMessage(decoding: node.block)
     } catch {
-      throw UnreadMessage(log: KeyIdentifier.encode(node.core), seq: node.seq, error)
+      throw UnreadMessage(log: KeyIdentifier.encode(node.core), seq: node.seq, block: node.block, error)
     }
   }
 }

@@ -45,12 +45,16 @@ struct HistoryCommand: ParsableCommand {
     let specification = reading.specification
     let entry = try collection.map { try specification.collection(named: $0) }
     var key = try names.isEmpty ? nil : PrimaryKey(names, entry ?? specification.collection(named: nil))
-    let writer = ChangeWriter(specification, options)
     let (database, blocks) = try opened.read {
       let (length, database) = (reading.length, reading.database)
       let blocks = try selectedBlocks(of: length)
       try key?.settle(in: database)
       return (database, blocks)
+    }
+    let isBrief = Output.standard().isBrief && !options.json
+    let writer = try opened.read { () -> any HistoryWriter in
+      guard isBrief else { return ChangeWriter(specification, options) }
+      return try ChangeList(specification, options, of: reading.state, in: blocks, isOfOneRecord: key != nil)
     }
     func forEachChange(
       from start: UInt64, reverse: Bool, limit: Int, _ body: (AuthoredChange) throws -> Void
@@ -87,7 +91,7 @@ struct HistoryCommand: ParsableCommand {
     }
     try writer.flush()
     reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
-    if key != nil, reading.state.writers is SystemWriters, !options.json, Output.standard().isTerminal {
+    if key != nil, reading.state.writers is SystemWriters, isBrief {
       let words = ([collection] + names).compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
       Messages.note("\(here: "ab-linearize explain --record \(words)") shows the log entries, and the writes that lost")
     }
@@ -106,6 +110,15 @@ struct HistoryCommand: ParsableCommand {
     opened.end()
   }
 }
+
+/// A form in which `history` prints changes.
+private protocol HistoryWriter {
+  func write(_ authored: AuthoredChange) throws
+  func flush() throws
+}
+
+extension ChangeList: HistoryWriter {}
+extension ChangeWriter: HistoryWriter {}
 
 struct PrimaryKey {
   private let entry: SpecificationEntry

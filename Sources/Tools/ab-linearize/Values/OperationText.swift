@@ -1,0 +1,201 @@
+import ByteCoding
+import GraphDrawing
+import HypercoreCrypto
+import JSON
+import Registry
+import ToolKit
+
+/// An operation as words for people: what it does, to which record, and the values.
+///
+/// Operations that only carry others, such as a transaction or a write with an idempotency key, appear as the changes that
+/// they carry. So a patch reads the same, however it was sent.
+struct OperationText {
+  /// One change of a record, or an operation that carries no others.
+  private struct Step {
+    let name: String
+    var record: RecordText
+    /// The condition of a change, which comes before its fields.
+    var condition: String?
+    /// The record that the change expects to find.
+    var expected: RecordText?
+
+    func text(_ extent: RecordText.Extent) -> String {
+      var words = [name, record.keyText(extent)]
+      if extent != .key { words += [condition ?? "", record.fieldsText(extent)] }
+      if extent == .whole, let expected { words.append("(expects \(expected.text(.whole)))") }
+      return words.filter { !$0.isEmpty }.joined(separator: " ")
+    }
+  }
+
+  /// No line has room for more changes than these.
+  private static let listedCount = 32
+
+  private let definition: Definition?
+  private let names: NodeNames
+  /// Why the steps were written, such as `repair 5f0c3a1e`.
+  private var purpose: String?
+  private var steps: [Step] = []
+  /// The number of a transaction's changes that the request leaves out.
+  private var otherCount = 0
+
+  init(_ operation: ShownOperation, _ names: NodeNames) {
+    definition = operation.definition
+    self.names = names
+    add(operation.name, operation.request)
+  }
+
+  /// The operation for a reader who knows its record, beginning with the fields in which another write of it differs.
+  func contrasted(with other: OperationText?) -> OperationText {
+    guard steps.count == 1 else { return self }
+    var result = self
+    result.steps[0].record = steps[0].record.contrasted(with: other?.steps.count == 1 ? other?.steps[0].record : nil)
+    return result
+  }
+
+  /// One line, which may be cut at any place. Of several changes, the line names only the records.
+  var summary: String {
+    guard steps.count > 1 else { return heading(and: steps.first?.text(.summary)) }
+    var list: [String] = []
+    for (number, step) in steps.prefix(Self.listedCount).enumerated() {
+      let key = step.record.keyText(.key)
+      let repeatsName = number > 0 && step.name == steps[number - 1].name && !key.isEmpty
+      list.append(repeatsName ? key : step.text(key.isEmpty ? .summary : .key))
+    }
+    if steps.count > Self.listedCount { list.append("and \(steps.count - Self.listedCount) more") }
+    return heading(and: list.joined(separator: ", "))
+  }
+
+  /// All values, with a line for each change.
+  var wholeLines: [String] {
+    guard steps.count > 1 else { return [heading(and: steps.first?.text(.whole))] }
+    return [heading(and: nil) + ":"] + steps.map { $0.text(.whole) }
+  }
+
+  private func heading(and rest: String?) -> String {
+    let count = steps.count + otherCount
+    let size = otherCount > 0 ? "\(steps.count) of \(count) changes" : count > 1 ? "\(count) changes" : nil
+    return [purpose, size, rest].compactMap { $0 }.joined(separator: ": ")
+  }
+
+  private mutating func add(_ name: String, _ request: JSON) {
+    guard let definition else { return addPlain(name, request) }
+    if let common = DatabaseOperation.Common.allCases.first(where: { $0.name == name }) {
+      return add(common, request)
+    }
+    if definition.programs.contains(where: { $0.operation == name }) { return addPlain(name, request) }
+    let parts = name.split(separator: "-", maxSplits: 1).map(String.init)
+    if parts.count == 2, let kind = Change.Kind(rawValue: parts[0]), keyPaths(of: parts[1]) != nil {
+      return steps.append(step(kind, parts[1], request))
+    }
+    if !addCarried(by: request) { addModelOperation(name, request) }
+  }
+
+  private mutating func add(_ operation: DatabaseOperation.Common, _ request: JSON) {
+    let name = operation.name
+    let countBefore = steps.count
+    switch operation {
+    case .write, .edit, .mergeEdit:
+      for change in request["changes"]?.array ?? [] { add(change: change) }
+      otherCount += Int(request["otherChanges"]?.double ?? 0)
+    case .once:
+      for write in request["writes"]?.array ?? [] {
+        for part in write["operations"]?.array ?? [] { addCarried(by: part) }
+      }
+    case .resolve:
+      let id = (request["dismiss"] ?? request["repairs"])?.string ?? ""
+      purpose = (request["dismiss"] == .none ? "repair " : "dismiss ") + BriefText.shortKey(id)
+      addCarried(by: request)
+      return
+    case .configure:
+      let words = [request["action"], request["setting"]].compactMap { $0?.string }
+      purpose = SafeText.line(([name] + words).joined(separator: " "))
+      addCarried(by: request)
+      return
+    case .addWriter, .addPlainWriter, .removeWriter:
+      addPlain(name, writer(request["key"]))
+    case .replaceIndexers:
+      purpose = ([name] + (request["indexers"]?.array ?? []).compactMap { writer($0).string }).joined(separator: " ")
+      return
+    case .rewrite, .eraseReplies:
+      purpose = name + " " + counted(request["keys"]?.array?.count ?? 0, "key")
+      return
+    case .setSchema, .extend, .drop, .reindex:
+      addPlain(name, request, keyPaths: ["name"])
+    }
+    if steps.count == countBefore { addPlain(name, request) }
+  }
+
+  /// Adds the operation within another operation, and returns whether there is any.
+  @discardableResult
+  private mutating func addCarried(by request: JSON) -> Bool {
+    guard let name = request["operation"]?.string, let inner = request["request"] else { return false }
+    add(name, inner)
+    return true
+  }
+
+  /// - Parameter change: in the form of the request `write`.
+  private mutating func add(change: JSON) {
+    for kind in [Change.Kind.put, .patch, .delete] {
+      guard let collection = change[kind.rawValue]?.string else { continue }
+      var step = step(kind, collection, change["record"] ?? change["key"] ?? .null)
+      if change["ifAbsent"] != .none { step.condition = "(if absent)" }
+      if let expected = change["ifUnchanged"] {
+        step.condition = "(if unchanged)"
+        step.expected = RecordText(expected, keyPaths: keyPaths(of: collection) ?? [])
+      }
+      steps.append(step)
+    }
+  }
+
+  private mutating func addModelOperation(_ name: String, _ request: JSON) {
+    guard let moves = request["moves"]?.array else { return addPlain(name, request, keyPaths: ["name"]) }
+    let targets = moves.map { ($0["ref"]?.string ?? "", $0["to"] ?? .null) }
+    // The model's field has no name here, so that it cannot hide a branch that is called `name`.
+    let record = JSON.object(JSONObject([(" ", request["name"] ?? .null)] + targets))
+    steps.append(Step(name: name, record: RecordText(record, keyPaths: [" "], keepsNulls: true)))
+  }
+
+  private mutating func addPlain(_ name: String, _ request: JSON, keyPaths: [String] = []) {
+    steps.append(Step(name: SafeText.line(name), record: RecordText(request, keyPaths: keyPaths)))
+  }
+
+  private func step(_ kind: Change.Kind, _ collection: String, _ record: JSON) -> Step {
+    let text = RecordText(record, keyPaths: keyPaths(of: collection) ?? [], keepsNulls: kind == .patch)
+    return Step(name: SafeText.line("\(kind)-\(collection)"), record: text)
+  }
+
+  private func keyPaths(of collection: String) -> [String]? { definition?.keyPaths(of: collection) }
+
+  /// The name of a writer whose key a request has.
+  private func writer(_ key: JSON?) -> JSON {
+    // An operation may have bytes that are no key. They are shown as they are.
+    guard let text = key?.string, let writer = try? KeyIdentifier.decode(text) else { return key ?? .null }
+    return .string(names(writer))
+  }
+}
+
+extension Definition {
+  /// The fields of a collection's key; nil if the database has never had that collection.
+  func keyPaths(of name: String) -> [String]? {
+    (collection(name) ?? droppedCollections.first { $0.name.isExactly(name) })?.key.map(\.path)
+  }
+}
+
+extension Table {
+  /// Adds an operation with all its values to a table of names and values.
+  mutating func add(_ title: String, wholeOf operation: OperationText, by entry: String? = nil) {
+    for (number, line) in operation.wholeLines.enumerated() {
+      guard number == 0 else {
+        add("", line)
+        continue
+      }
+      add(title, (entry.map { $0 + "  " } ?? "") + line)
+    }
+  }
+
+  /// Adds the row `operation` of an explanation, as words in the brief form and as JSON in the full form.
+  mutating func add(_ operation: ShownOperation, _ names: NodeNames, isBrief: Bool) {
+    guard isBrief else { return add("operation", DisplayText.code(operation.text)) }
+    add("operation", wholeOf: OperationText(operation, names))
+  }
+}
