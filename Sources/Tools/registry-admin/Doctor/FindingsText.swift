@@ -10,7 +10,7 @@ enum FindingsText {
     let label = padded(finding.result.rawValue, to: 4) + "  " + padded(finding.check, to: 8)
     let tone: Tone? = finding.result == .fail ? .problem : finding.result == .warn ? .warning : nil
     try output.line("\(label)  \(SafeText.line(text))", tone: tone, hangingBy: indent)
-    guard let hint = finding.hint.map(QuotedCommands.own.completed) else { return }
+    guard let hint = finding.hint else { return }
     try output.line(padded("", to: indent) + "hint: \(SafeText.line(hint))", hangingBy: indent)
   }
 

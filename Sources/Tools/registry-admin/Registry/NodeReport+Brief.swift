@@ -1,6 +1,7 @@
 import Autobase
 import ByteCoding
 import Corestore
+import NodeServer
 import NodeToolKit
 import Registry
 import RegistryNode
@@ -97,10 +98,10 @@ extension NodeReport {
   private var problemRows: [StatusRows.Row] {
     var rows = StatusRows()
     if !isRunning {
-      rows.add("to start", QuotedCommands.own.completed(SavedOptions.startCommand(for: storage)), as: .problem)
+      rows.add("to start", SavedOptions.startCommand(for: storage), as: .problem)
     }
     for problem in status.problems where ![.silent, .unprotected].contains(problem.knownReason) {
-      rows.add("problem", advise(problem.sentence), as: .problem)
+      rows.add("problem", nodes.beside(problem.aimed(from: keys.local).sentence), as: .problem)
     }
     return rows.all
   }

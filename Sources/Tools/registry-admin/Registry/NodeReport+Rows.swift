@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import NodeServer
 import NodeToolKit
 import RegistryNode
 import ToolKit
@@ -17,8 +18,10 @@ extension NodeReport {
     return rows
   }
 
-  /// A text with names beside its keys, and with commands that work as printed.
-  func advise(_ text: String) -> String { QuotedCommands.own.completed(nodes.beside(text)) }
+  /// A text about this store, with names beside its keys, and with commands that work as printed.
+  private func advise(_ text: String) -> String { QuotedCommand.aimingAll(in: nodes.beside(text), at: .here) }
+
+  private func text(of wait: NodeWait) -> String { nodes.beside(wait.aimed(from: keys.local).text) }
 
   /// The store's folder, and what takes its space.
   var storageText: String {
@@ -136,12 +139,12 @@ extension NodeReport {
 
   /// The brief form takes the problems from ``problems`` instead, as whole sentences.
   private func addWaits(to rows: inout StatusRows) {
-    for problem in status.memberProblems { rows.add("problem", advise(problem.text), as: .detail) }
+    for problem in status.memberProblems { rows.add("problem", text(of: problem), as: .detail) }
     let loss: StatusRows.Kind = lostProtections.problems.isEmpty ? .warning : .problem
     for text in lostProtections.texts { rows.add("unprotected", SafeText.line(text), as: loss) }
     if let remedy = lostProtections.remedy { rows.add("to mend", SafeText.line(advise(remedy)), as: loss) }
     if status.waits.isEmpty { rows.add("waits for", status.waitsText, as: .detail) }
-    for wait in shownWaits { rows.add("waits for", advise(wait.text), as: Self.kind(of: wait)) }
+    for wait in shownWaits { rows.add("waits for", text(of: wait), as: Self.kind(of: wait)) }
   }
 
   private static func kind(of wait: NodeWait) -> StatusRows.Kind {
