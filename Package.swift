@@ -144,7 +144,7 @@ let package = Package(
       "Order/Autobase",
       ["ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
     library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase", "GraphDrawing"]),
-    library("Order/GraphDrawing", ["ByteCoding", "Autobase"]),
+    library("Order/GraphDrawing", ["Basics", "ByteCoding", "Autobase"]),
 
     // Network.
     library("Network/UDX", ["ByteCoding"]),

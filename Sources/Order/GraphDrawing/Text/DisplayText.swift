@@ -1,3 +1,5 @@
+import Basics
+
 /// Makes data from other writers safe to show: it escapes control characters, invisible characters, and those that
 /// change the writing direction. Also measures the width of text.
 public enum DisplayText {
@@ -33,7 +35,7 @@ public enum DisplayText {
   }
 
   /// The number of terminal columns that a text takes.
-  public static func width(_ text: String) -> Int { text.unicodeScalars.reduce(0) { $0 + width($1) } }
+  public static func width(_ text: String) -> Int { TextWidth.of(text) }
 
   /// The beginning of a text that fits into `room` columns. An ellipsis marks omitted text.
   public static func cut(_ text: String, to room: Int, isASCII: Bool = false) -> String {
@@ -43,7 +45,7 @@ public enum DisplayText {
     var result = ""
     var used = mark.count
     for scalar in text.unicodeScalars {
-      used += width(scalar)
+      used += TextWidth.of(scalar: scalar)
       if used > room { break }
       result.unicodeScalars.append(scalar)
     }
@@ -82,22 +84,5 @@ public enum DisplayText {
       default: !isASCII && !scalar.properties.isVariationSelector
       }
     return isShown ? String(scalar) : "\\u{\(String(scalar.value, radix: 16))}"
-  }
-
-  /// Two columns for East Asian characters and pictures, none for marks that combine with the previous character.
-  private static func width(_ scalar: Unicode.Scalar) -> Int {
-    if scalar.value < 0x300 { return 1 }
-    switch scalar.value {
-    case 0x1100...0x115f, 0x2e80...0x303e, 0x3041...0xa4cf, 0xa960...0xa97f, 0xac00...0xd7a3, 0xf900...0xfaff,
-      0xfe10...0xfe19, 0xfe30...0xfe6f, 0xff00...0xff60, 0xffe0...0xffe6, 0x16fe0...0x18cff, 0x1aff0...0x1b2ff,
-      0x1f200...0x1f265, 0x1f300...0x1f64f, 0x1f680...0x1f6ff, 0x1f7e0...0x1f7eb, 0x1f90c...0x1faff,
-      0x20000...0x3fffd:
-      return 2
-    default: break
-    }
-    switch scalar.properties.generalCategory {
-    case .nonspacingMark, .enclosingMark, .format: return 0
-    default: return scalar.properties.isEmojiPresentation ? 2 : 1
-    }
   }
 }

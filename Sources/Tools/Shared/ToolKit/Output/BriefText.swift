@@ -1,4 +1,4 @@
-import Glibc
+import Basics
 
 /// Measures and shortens text for a terminal, where a character takes no, one or two columns.
 package enum BriefText {
@@ -9,16 +9,7 @@ package enum BriefText {
   package static func shortKey(_ key: String) -> String { String(key.prefix(shortKeyLength)) }
 
   /// The number of columns that a line of text takes.
-  package static func width(_ text: some StringProtocol) -> Int {
-    guard text.utf8.contains(where: { $0 >= 0x80 }) else { return text.utf8.count }
-    let previous = uselocale(unicodeLocale)
-    defer { uselocale(previous) }
-    return text.unicodeScalars.reduce(0) { total, scalar in
-      let columns = Int(characterWidth(scalar.value))
-      // The C library gives -1 for a character that it does not know, and a terminal then draws one box.
-      return total + (columns < 0 ? 1 : columns)
-    }
-  }
+  package static func width(_ text: some StringProtocol) -> Int { TextWidth.of(text) }
 
   /// The text in at most `limit` columns. A text that has lost its end gets an ellipsis.
   /// The cut never falls within a number, whose first digits would read as a smaller number.
@@ -87,11 +78,4 @@ package enum BriefText {
   }
 
   private static let ellipsis = Terminal.isUTF8 ? "…" : "..."
-
-  /// A locale in which the C library knows the widths of characters; nil, which changes no locale, if the system has none.
-  private nonisolated(unsafe) static let unicodeLocale =
-    newlocale(1 << LC_CTYPE, "C.UTF-8", nil) ?? newlocale(1 << LC_CTYPE, "", nil)
 }
-
-/// Swift's Glibc module does not declare this function.
-@_silgen_name("wcwidth") private func characterWidth(_ scalar: UInt32) -> Int32
