@@ -6,6 +6,7 @@ import Conflicts
 import Corestore
 import GraphDrawing
 import Registry
+import RegistryNode
 import StoreToolKit
 import ToolKit
 
@@ -15,6 +16,8 @@ struct ConflictInput {
   let names: NodeNames
   /// The folder of the node's store; nil for a replayed order.
   private var directory: String?
+  /// The indexers of the store's base; empty for a replayed order.
+  private var indexers: [Fixed32] = []
   /// Why the order ends before its last signed entry.
   private var doubt: String?
   /// The writes that were ignored in a replayed order.
@@ -29,6 +32,7 @@ struct ConflictInput {
       order = try StoredSignedOrder(store, extent)
       names = try WriterNames(store).shown(base.writers(), hex: hex, isBrief: isBrief)
       directory = try sources.location.resolve().path
+      indexers = base.info.indexers.map(\.key)
       return
     }
     var input = try GraphInput.parse([])
@@ -57,6 +61,16 @@ struct ConflictInput {
 
   /// See ``ConflictIndex/untrackedLength``.
   var untrackedLength: UInt64 { directory.map { ConflictIndex.read(in: $0).untrackedLength } ?? 0 }
+
+  /// Warns if the store's node runs, and is cut off. Its requests then know nothing of the work that the others have done since.
+  func warnIfCutOff() {
+    guard let directory, let nodes = LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status?.nodes
+    else { return }
+    let silentCount = nodes.count { $0.presence == .silent && indexers.contains($0.key) }
+    guard silentCount > 0, 2 * silentCount >= indexers.count else { return }
+    Messages.warning("this node hears no majority of the indexers, so its requests may overwrite work at other nodes")
+    Messages.hint("print and send the requests when the majority is back")
+  }
 
   /// Says what a list lacks that has come to a state.
   func warn(of gaps: ConflictGaps, since: ConflictPosition?, after state: OrderState) throws {

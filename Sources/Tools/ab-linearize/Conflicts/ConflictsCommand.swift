@@ -75,6 +75,7 @@ struct ConflictsCommand: ParsableCommand {
     if requests {
       var repairs = try RepairRequests(for: open, among: known, finder, untrackedLength: input.untrackedLength)
       try RepairReport.write(&repairs, to: output)
+      if !open.isEmpty { input.warnIfCutOff() }
       for position in repairs.missing { gaps.add(0...position.viewLength) }
     } else if !dismissals, !options.json, counts != ConflictCounts() {
       try output.line(kind.map { "\(counts.refused + counts.replaced) \($0)" } ?? counts.text)

@@ -44,11 +44,12 @@ package struct RepairRequests {
   /// The next conflict, and what can be done about it.
   package mutating func next() throws -> (conflict: Conflict, advice: RepairAdvice)? {
     while let mark = queue.next() {
-      if mark.place >= later.completeFrom, let conflict = try finder.conflict(at: mark),
-        let advice = try ifStored({ try advise(on: conflict) })
-      {
-        if queue.postpones(mark, after: advice) { continue }
-        return (conflict, advice)
+      if mark.place >= later.completeFrom, let conflict = try finder.conflict(at: mark) {
+        if queue.holdsBack(conflict) { continue }
+        if let advice = try ifStored({ try advise(on: conflict) }) {
+          if queue.postpones(conflict, after: advice) { continue }
+          return (conflict, advice)
+        }
       }
       missing.append(mark.position)
     }
@@ -166,7 +167,9 @@ package struct RepairRequests {
     if now.isNull, loser.after.isNull { throw Reason.alreadyThere }
     guard isBack || now == winner.after else { throw Reason.laterWork }
     if now.isNull, later.work.hasDeleted(record.target, after: mark.deciding) { throw Reason.laterWork }
-    if deletes, !isUntouched { throw Reason.laterWork }
+    if deletes, !isUntouched || later.work.hasLostWrite(to: record.target, after: mark.deciding) {
+      throw Reason.laterWork
+    }
     let wanted: Value? = try deletes ? .none : .some(collection.record(winner.before))
     let change = Change(restoring: wanted, over: present, in: collection)
     try spareVersions(from: change, over: present)

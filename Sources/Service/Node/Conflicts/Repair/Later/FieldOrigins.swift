@@ -31,8 +31,8 @@ struct FieldOrigins {
   mutating func take(_ step: Step) {
     let changed = RecordEffect.differences(step.before, step.after)
     guard !changed.isEmpty else { return }
-    if step.before.isNull, step.isRepair {
-      // A repair brings a deleted record back as it was, so each part has its former origin.
+    if step.before.isNull, step.restored != nil {
+      // The repair of a replaced write brings a deleted record back as it was, so each part has its former origin.
       origins[[]] = beforeDeletion
       return
     }

@@ -14,11 +14,15 @@ struct LaterWork {
     var deletion: (write: Write, record: JSON)?
     /// The last write that has given the key to another record than the deleted one.
     var creation: Write?
+    /// The last refused or ignored write that may have held at its own node.
+    var lostWrite: Write?
     var origins = FieldOrigins()
 
     mutating func take(_ step: FieldOrigins.Step) {
       if step.after.isNull, !step.before.isNull { deletion = (step.place, step.before) }
-      if step.before.isNull, !step.after.isNull, step.after != deletion?.record { creation = step.place }
+      // The repair of a refused write creates a record of its own, even if that record equals the deleted one.
+      let isAnotherRecord = step.after != deletion?.record || step.isRepair && step.restored == nil
+      if step.before.isNull, !step.after.isNull, isAnotherRecord { creation = step.place }
       origins.take(step)
     }
   }
@@ -33,6 +37,8 @@ struct LaterWork {
   private var attempts: [WriteID: Write] = [:]
   /// The lost write of each known conflict of the kind `replaced`.
   private var replaced: [ConflictID: Write] = [:]
+  /// The known refused writes that their own nodes would have refused, too.
+  private var closed: Set<Write> = []
   /// The watched conflicts whose lost write is a call of a program.
   private var lostCalls: Set<ConflictID> = []
   /// The record after the repair of each of those calls.
@@ -40,6 +46,7 @@ struct LaterWork {
 
   init(among known: [ConflictMark]) {
     for mark in known where mark.kind == .replaced { replaced[mark.id] = mark.loser }
+    for mark in known where mark.verdict == .refusedAtItsNode { closed.insert(mark.loser) }
   }
 
   mutating func watch(_ conflict: Conflict) throws {
@@ -61,6 +68,8 @@ struct LaterWork {
       }
       if write.targets.contains(where: { histories[$0] != nil }), try writes.isRefused(number) {
         refused[ConflictMark(refused: number, of: writes, .lost).id] = place
+        let isLost = write.repaired == nil && !closed.contains(place)
+        for target in write.targets where isLost { histories[target]?.lostWrite = place }
       }
     }
     for (number, record) in writes.records.enumerated() {
@@ -111,6 +120,11 @@ struct LaterWork {
 
   func hasCreatedOrDeleted(_ target: [UInt8], after write: Write) -> Bool {
     histories[target]?.changes[[]].map { $0 > write } ?? false
+  }
+
+  /// Whether the order has refused or ignored a later write to a record. The repair of that write may need the record.
+  func hasLostWrite(to target: [UInt8], after write: Write) -> Bool {
+    histories[target]?.lostWrite.map { $0 > write } ?? false
   }
 
   func hasDeleted(_ target: [UInt8], after write: Write) -> Bool {
