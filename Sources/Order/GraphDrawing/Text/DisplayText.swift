@@ -39,6 +39,10 @@ public enum DisplayText {
 
   /// The beginning of a text that fits into `room` columns. An ellipsis marks omitted text.
   public static func cut(_ text: String, to room: Int, isASCII: Bool = false) -> String {
+    cut(text, to: room, isASCII: isASCII, keepsNumbersWhole: false)
+  }
+
+  static func cut(_ text: String, to room: Int, isASCII: Bool, keepsNumbersWhole: Bool) -> String {
     guard width(text) > room else { return text }
     let mark = ellipsis(isASCII)
     guard room > mark.count else { return String(mark.prefix(max(room, 0))) }
@@ -49,7 +53,8 @@ public enum DisplayText {
       if used > room { break }
       result.unicodeScalars.append(scalar)
     }
-    return result + mark
+    guard keepsNumbersWhole, let end = text.dropFirst(result.count).indices.first else { return result + mark }
+    return text[..<NumberBoundary.start(at: end, in: text)] + mark
   }
 
   static func ellipsis(_ isASCII: Bool) -> String { isASCII ? "..." : "…" }

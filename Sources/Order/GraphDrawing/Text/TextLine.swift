@@ -26,7 +26,8 @@ struct TextLine {
         // Cut the piece that does not fit, or that fits exactly but is followed by others, and end it with the
         // ellipsis.
         if width > room || width == room && i + 1 < pieces.count {
-          pieces[i].text = DisplayText.cut(pieces[i].text + " ", to: room, isASCII: style.isASCII)
+          pieces[i].text = DisplayText.cut(
+            pieces[i].text + " ", to: room, isASCII: style.isASCII, keepsNumbersWhole: style.isBrief)
           pieces.removeSubrange((i + 1)...)
           break
         }

@@ -128,7 +128,7 @@ struct GraphCommand: ParsableCommand {
     switch format {
     case .text:
       var style = GraphStyle(
-        width: width ?? Terminal.columns, isASCII: ascii || !Terminal.isUTF8,
+        width: width ?? output.briefWidth ?? Terminal.columns, isASCII: ascii || !Terminal.isUTF8,
         hasColour: output.hasColour, showsValues: values)
       style.isBrief = isBrief
       try GraphText(graph, names, style).write { try output.line(drawn: $0) }

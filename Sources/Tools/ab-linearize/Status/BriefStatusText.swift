@@ -49,7 +49,7 @@ struct BriefStatusText {
 
   private var writers: Table {
     let hasState = !nodes.isEmpty || !lastSeen.isEmpty
-    let state = Table.Column(nodes.isEmpty ? "LAST STORED" : "STATE", .left, dropRank: 3)
+    let state = Table.Column(nodes.isEmpty ? "LAST STORED" : "STATE", .left)
     var table = Table(
       layout: [Table.Column("WRITER", .left), Table.Column("ROLE", .left)] + (hasState ? [state] : []) + [
         Table.Column("HERE", .right), Table.Column("ORDERED", .right, dropRank: 2), Table.Column("INDEXED", .right),

@@ -74,7 +74,7 @@ struct StatusCommand: ParsableCommand {
       try output.line(StatusRecord(options).json(status, lastSeen, more))
     } else if output.isBrief {
       let (known, live) = try writers()
-      let names = known.drawn(status.writers.map(\.key) + status.indexers, hex: options.hex)
+      let names = known.shown(status.writers.map(\.key) + status.indexers, hex: options.hex, isBrief: true)
       try BriefStatusText(status, lastSeen, more, names: names, live: live).write(to: output)
     } else {
       try StatusText(status, lastSeen, more, options).write(to: output)

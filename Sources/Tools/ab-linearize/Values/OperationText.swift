@@ -18,8 +18,11 @@ struct OperationText {
     var condition: String?
     /// The record that the change expects to find.
     var expected: RecordText?
+    /// The whole request, if `record` has only its gist.
+    var request: RecordText?
 
     func text(_ extent: RecordText.Extent) -> String {
+      let record = extent == .whole ? request ?? record : record
       var words = [name, record.keyText(extent)]
       if extent != .key { words += [condition ?? "", record.fieldsText(extent)] }
       if extent == .whole, let expected { words.append("(expects \(expected.text(.whole)))") }
@@ -37,6 +40,8 @@ struct OperationText {
   private var steps: [Step] = []
   /// The number of a transaction's changes that the request leaves out.
   private var otherCount = 0
+  /// The number of independent writes that share the log entry, as those of a load with ids do.
+  private var writeCount = 1
 
   init(_ operation: ShownOperation, _ names: NodeNames) {
     definition = operation.definition
@@ -73,7 +78,9 @@ struct OperationText {
 
   private func heading(and rest: String?) -> String {
     let count = steps.count + otherCount
-    let size = otherCount > 0 ? "\(steps.count) of \(count) changes" : count > 1 ? "\(count) changes" : nil
+    var size = count > 1 ? "\(count) changes" : nil
+    if writeCount > 1 { size = "\(writeCount) writes" }
+    if otherCount > 0 { size = "\(steps.count) of \(count) changes" }
     return [purpose, size, rest].compactMap { $0 }.joined(separator: ": ")
   }
 
@@ -98,6 +105,7 @@ struct OperationText {
       for change in request["changes"]?.array ?? [] { add(change: change) }
       otherCount += Int(request["otherChanges"]?.double ?? 0)
     case .once:
+      writeCount = request["writes"]?.array?.count ?? 1
       for write in request["writes"]?.array ?? [] {
         for part in write["operations"]?.array ?? [] { addCarried(by: part) }
       }
@@ -152,7 +160,8 @@ struct OperationText {
     let targets = moves.map { ($0["ref"]?.string ?? "", $0["to"] ?? .null) }
     // The model's field has no name here, so that it cannot hide a branch that is called `name`.
     let record = JSON.object(JSONObject([(" ", request["name"] ?? .null)] + targets))
-    steps.append(Step(name: name, record: RecordText(record, keyPaths: [" "], keepsNulls: true)))
+    let gist = RecordText(record, keyPaths: [" "], keepsNulls: true)
+    steps.append(Step(name: name, record: gist, request: RecordText(request, keyPaths: ["name"])))
   }
 
   private mutating func addPlain(_ name: String, _ request: JSON, keyPaths: [String] = []) {

@@ -179,9 +179,8 @@ private struct TrashList {
   func write(_ options: OutputOptions, expiries: [UInt64]? = nil) throws {
     let output = Output.standard()
     var table = Table(layout: [
-      .init("DELETED", dropRank: 1), .init("EXPIRES"), .init("ID", dropRank: 4), .init("SIZE", .right, dropRank: 2),
-      .init("NAME"),
-      .init("WHAT", isCut: true, dropRank: 3),
+      .init("DELETED", dropRank: 1), .init("EXPIRES"), .init("ID"), .init("SIZE", .right, dropRank: 2), .init("NAME"),
+      .init("WHAT", isCut: true),
     ])
     for (item, end) in zip(items, expiries ?? items.map(\.expiry)) {
       let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))

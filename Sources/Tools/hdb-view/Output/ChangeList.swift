@@ -63,7 +63,7 @@ final class ChangeList {
     var record = record(of: change)
     if isOfOneRecord {
       let before = previous.updateValue(record, forKey: change.collection)
-      record = record.contrasted(with: before)
+      record = record.contrasted(with: change.kind == .insert ? before : nil)
     }
     return operation(of: change) + " " + record.text(.summary)
   }

@@ -45,7 +45,7 @@ extension Checkup {
   /// Files that a killed `restore` has left.
   var leftovers: [Finding] {
     Restoration.leftovers(of: directory).map {
-      .warn("leftover", "\($0) was left by a `restore` that was killed", hint: "rm -r \(SafeText.word($0))")
+      .warn("leftover", "\($0) was left by a `restore` that was killed", command: "rm -r \(SafeText.word($0))")
     }
   }
 }

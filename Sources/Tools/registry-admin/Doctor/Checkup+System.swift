@@ -119,6 +119,6 @@ extension Checkup {
     guard SecretFile.exposure(info) != 0 else { return nil }
     return .warn(
       "secrets", "\(path) has mode \(String(mode, radix: 8)): others can read it",
-      hint: "chmod \(String(wanted, radix: 8)) \(path)")
+      command: "chmod \(String(wanted, radix: 8)) \(SafeText.word(path))")
   }
 }

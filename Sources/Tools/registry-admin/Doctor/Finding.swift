@@ -15,6 +15,8 @@ struct Finding {
   var briefText: String?
   /// Whether the brief form shows the finding even if it is `ok`, since it tells of a wait or gives advice.
   var isNotice = false
+  /// Whether the hint is a bare command, which the brief form must keep on one line.
+  var isHintCommand = false
   /// The health of the node; only the finding `verdict` has it.
   var health: HealthSummary?
 
@@ -22,6 +24,10 @@ struct Finding {
 
   static func warn(_ check: String, _ text: String, hint: String? = nil) -> Finding {
     Finding(check: check, result: .warn, text: text, hint: hint)
+  }
+
+  static func warn(_ check: String, _ text: String, command: String) -> Finding {
+    Finding(check: check, result: .warn, text: text, hint: command, isHintCommand: true)
   }
 
   static func fail(_ check: String, _ status: ExitStatus, _ text: String, hint: String? = nil) -> Finding {

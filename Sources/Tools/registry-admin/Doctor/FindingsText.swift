@@ -10,7 +10,8 @@ enum FindingsText {
     let label = padded(finding.result.rawValue, to: 4) + "  " + padded(finding.check, to: 8)
     let tone: Tone? = finding.result == .fail ? .problem : finding.result == .warn ? .warning : nil
     try output.line("\(label)  \(SafeText.line(text))", tone: tone, hangingBy: indent)
-    guard let hint = finding.hint else { return }
+    guard var hint = finding.hint else { return }
+    if output.isBrief, finding.isHintCommand { hint = "`\(hint)`" }
     try output.line(padded("", to: indent) + "hint: \(SafeText.line(hint))", hangingBy: indent)
   }
 
@@ -22,28 +23,29 @@ enum FindingsText {
     let notable = [.fail, .warn].flatMap { result in findings.filter { $0.result == result } }
     for finding in notable + findings.filter({ $0.result == .ok && $0.isNotice }) { try write(finding, to: output) }
     let passed = checks(of: findings).filter { check in !notable.contains { $0.check == check } && check != "verdict" }
-    guard !passed.isEmpty else { return }
-    try output.line("ok    " + passed.joined(separator: ", "), hangingBy: 6)
-    try output.line("      (--full shows what each of these has found)")
+    if !passed.isEmpty {
+      try output.line("ok    " + passed.joined(separator: ", "), hangingBy: 6)
+      try output.line("      (--full shows what each of these has found)")
+    }
+    guard findings.contains(where: { $0.health?.hasWarnings == true }) else { return }
+    try output.line("\(here: "registry-admin status") shows all warnings about the node.", hangingBy: 0)
   }
 
   /// The first line. It begins with "Problem" if a check has failed, or if `status --check` would fail.
   private static func answer(_ findings: [Finding]) -> (line: String, tone: Tone?) {
     let failed = checks(of: findings.filter { $0.result == .fail })
+    let health = findings.compactMap(\.health).first
     guard failed.isEmpty else {
-      return (
-        "Problem: \(counted(failed.count, "check has", "checks have")) failed: \(listed(failed, "and")).", .problem
-      )
+      let problem = "Problem: \(counted(failed.count, "check has", "checks have")) failed: \(listed(failed, "and"))."
+      return ([problem, health?.signingText].compactMap(\.self).joined(separator: " "), .problem)
     }
     let warnings = findings.filter { $0.result == .warn }
-    guard var health = findings.compactMap(\.health).first else {
+    guard var health else {
       // The checks have ended before the node's health, and the last warning says why.
       return ("Problem: \(warnings.last?.text ?? "the store could not be checked").", .problem)
     }
-    if health.hasProblem { return (health.line, .problem) }
-    guard !warnings.isEmpty else { return ("\(health.judgment): all checks have passed.", nil) }
-    health.hasWarnings = true
-    return (health.line, .warning)
+    if !warnings.isEmpty { health.hasWarnings = true }
+    return (health.line, health.tone)
   }
 
   /// The names of the checks, each once.

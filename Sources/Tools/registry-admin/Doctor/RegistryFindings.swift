@@ -12,7 +12,7 @@ struct RegistryFindings {
   var all: [Finding] {
     let names = report.nodes.shortNames(options)
     var verdict = verdict
-    verdict.health = report.summary(names)
+    verdict.health = report.summary(names, report.rows(options))
     return (database + waits + members + backups + protections + release + [verdict]).map { finding in
       var finding = finding
       finding.briefText = names.shortened(finding.text)
@@ -37,7 +37,7 @@ struct RegistryFindings {
     return report.shownWaits.map { wait in
       Finding(
         check: report.schema.noun, result: wait.isLasting ? .warn : .ok,
-        text: "waits for \(report.nodes.beside(wait.text))", isNotice: true)
+        text: "waits for \(report.text(of: wait))", isNotice: true)
     }
   }
 
@@ -48,14 +48,14 @@ struct RegistryFindings {
     }
     let problems = report.status.memberProblems.map { problem in
       if ![.silent, .quorum, .stalled].contains(problem.knownReason) {
-        return Finding(check: "members", result: .warn, text: report.nodes.beside(problem.text))
+        return Finding(check: "members", result: .warn, text: report.text(of: problem))
       }
       let moved = NodeWait.newAddressAdvice
       let hint =
         problem.knownReason == .silent
         ? "start it; \(moved); if it is permanently lost, \(here: "registry-admin rotate \(options.text(problem.keys[0])) NEW")"
         : "start the missing indexers; \(moved); if they are permanently lost, \(here: "registry-admin recover-quorum --dry-run")"
-      return Finding.warn("members", report.nodes.beside(problem.text), hint: hint)
+      return Finding.warn("members", report.text(of: problem), hint: hint)
     }
     guard problems.isEmpty else { return problems }
     let up = keys.filter { report.nodes.presence($0) == .up }.count

@@ -52,8 +52,10 @@ struct HealthSummary {
     return ["\(judgment): \(finding).", signingText].compactMap(\.self).joined(separator: " ")
   }
 
+  var tone: Tone? { hasProblem ? .problem : hasWarnings ? .warning : nil }
+
   /// The words before the colon.
-  var judgment: String {
+  private var judgment: String {
     guard !hasProblem else { return "Problem" }
     let isKnownToWork = [.works, .worksWithoutThisNode].contains(signing) && !isCatchingUp
     return (isKnownToWork ? "Healthy" : "No known problem") + (hasWarnings ? ", with warnings" : "")
@@ -107,7 +109,7 @@ struct HealthSummary {
     case certain, doubtful, missing
   }
 
-  private var signingText: String? {
+  var signingText: String? {
     let still = hasProblem ? "still " : ""
     return switch (signing, storedWrites) {
     case (.works, _): "Writes are \(still)signed."
@@ -134,8 +136,10 @@ struct HealthSummary {
   private var isOutOfService: Bool { problems.contains { $0.severity == .stopsService } }
 
   private func vote(of indexer: Member) -> Vote {
-    let isUnable = indexer.presence == .silent || indexer.hasDiverged || indexer.voteObstacle?.isLasting == true
-    if isUnable { return .missing }
+    // A node with a full disk goes on voting until it has used up its reserve.
+    let mayHaveReserve = indexer.voteObstacle?.reason == NodeStatus.Reason.diskFull.rawValue
+    let isObstructed = indexer.voteObstacle?.isLasting == true && !mayHaveReserve
+    if indexer.presence == .silent || indexer.hasDiverged || isObstructed { return .missing }
     let isHeldBack = indexer.isLocal && (isOutOfService || waits.contains { $0.knownReason == .unconfirmed })
     return indexer.presence == .up && indexer.voteObstacle == nil && !isHeldBack ? .certain : .doubtful
   }

@@ -10,7 +10,8 @@ extension NodeReport {
   }
 
   /// Collects the facts for the first line of the status.
-  func summary(_ names: ShortNames) -> HealthSummary {
+  func summary(_ names: ShortNames, _ rows: StatusRows) -> HealthSummary {
+    let hasWarnings = !rows[.warning].isEmpty || ReleaseCheck(self).difference != nil
     let present = presentMembers(names).map { key, _ in
       let node = liveNode(key)
       return HealthSummary.Member(
@@ -19,10 +20,9 @@ extension NodeReport {
         hasDiverged: node?.parting != nil)
     }
     return HealthSummary(
-      problems: problems, waits: status.waits, isRunning: isRunning,
+      problems: problems, waits: status.waits, hasWarnings: hasWarnings, isRunning: isRunning,
       knowsProtections: lostProtections.texts.isEmpty || lostProtections.remedy != nil, standing: standing,
-      members: present,
-      majority: base.majority, storedWrites: storedWrites)
+      members: present, majority: base.majority, storedWrites: storedWrites)
   }
 
   /// What the running node knows of a member.

@@ -70,6 +70,7 @@ extension Definition {
   /// A line for each file that is not the pinned one.
   func wrongPrograms(in directory: String) -> [String] {
     Set(programs.compactMap(StorePrograms(ofStore: directory).flaw)).sorted()
+      .map { QuotedCommand.aimingAll(in: $0, at: .here) }
   }
 
   func warnOfMissingPrograms(in directory: String, hasPeers: Bool = false) {

@@ -12,9 +12,8 @@ extension NodeReport {
   func writeBrief(to output: Output, _ options: OutputOptions) throws {
     let names = nodes.shortNames(options)
     let rows = rows(options)
-    var summary = summary(names)
-    summary.hasWarnings = !rows[.warning].isEmpty || ReleaseCheck(self).difference != nil
-    try output.line(summary.line, tone: summary.hasProblem ? .problem : summary.hasWarnings ? .warning : nil)
+    let summary = summary(names, rows)
+    try output.line(summary.line, tone: summary.tone)
     for line in stopLines(names) { try output.line(line, naming: names) }
     if !members.isEmpty {
       try output.line()

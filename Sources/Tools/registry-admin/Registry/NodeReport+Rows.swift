@@ -21,7 +21,8 @@ extension NodeReport {
   /// A text about this store, with names beside its keys, and with commands that work as printed.
   private func advise(_ text: String) -> String { QuotedCommand.aimingAll(in: nodes.beside(text), at: .here) }
 
-  private func text(of wait: NodeWait) -> String { nodes.beside(wait.aimed(from: keys.local).text) }
+  /// The same for a wait, whose commands may be meant for another node.
+  func text(of wait: NodeWait) -> String { nodes.beside(wait.aimed(from: keys.local).text) }
 
   /// The store's folder, and what takes its space.
   var storageText: String {

@@ -13,7 +13,8 @@ extension RemainingAccess {
 
   func warn(_ nodes: KnownNodes) {
     for way in ways {
-      Messages.warning(SafeText.line(way.kind == .addedThere ? nodes.beside(way.text) : way.text))
+      let text = QuotedCommand.aimingAll(in: way.text, at: .here)
+      Messages.warning(SafeText.line(way.kind == .addedThere ? nodes.beside(text) : text))
       for command in way.commands {
         Messages.hint("to end \(way.commands.count > 1 ? "one" : "that"), run \(here: command)")
       }

@@ -14,7 +14,7 @@ struct ShortNames {
   }
 
   private let options: OutputOptions
-  private let labels: [Fixed32: String]
+  private var labels: [Fixed32: String]
   private var spellings: [Spelling] = []
 
   /// - Parameters:
@@ -26,6 +26,10 @@ struct ShortNames {
     for node in nodes { names[node.key] = node.name }
     let present = StoredNodeNames.distinct(names.filter { !removed.contains($0.key) })
     labels = StoredNodeNames.distinct(names).merging(present) { _, ofPresent in ofPresent }
+    let nameless = Set(nodes.map(\.key)).filter { labels[$0] == nil }
+    for namesakes in Dictionary(grouping: nameless, by: { self[$0] }).values where namesakes.count > 1 {
+      for key in namesakes { labels[key] = options.text(key) }
+    }
     for node in nodes {
       // A server key is the only way to reach a node, so a name may replace it, but its beginning may not.
       let keys = [node.key] + [node.name == nil ? nil : node.server].compactMap(\.self)
@@ -39,7 +43,7 @@ struct ShortNames {
 
   /// A text in which `KEY (name)` has become `name`, and `KEY@ADDRESS (name)` has become `name at ADDRESS`.
   ///
-  /// Keys in commands and in the values of options stay whole, since a person copies them.
+  /// Keys in commands, in paths and in the values of options stay whole, since a person copies them.
   func shortened(_ text: String) -> String {
     let parts = text.split(separator: "`", omittingEmptySubsequences: false).enumerated().map { index, part in
       let isCommand = !index.isMultiple(of: 2)
@@ -55,7 +59,8 @@ struct ShortNames {
       result += rest[..<range.lowerBound]
       rest = rest[range.upperBound...]
       let followsOption = result.split(separator: " ").last?.hasPrefix("--") == true
-      guard !followsOption else {
+      let isInPath = rest.first == "/" || result.reversed().prefix { $0 != " " }.contains("/")
+      guard !followsOption, !isInPath else {
         result += spelling.key
         continue
       }

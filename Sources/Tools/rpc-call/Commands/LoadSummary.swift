@@ -9,6 +9,7 @@ struct LoadSummary {
   private var answeredCount = 0
   private var succeededCount = 0
   private var undecidedCount = 0
+  private var replayedCount = 0
 
   init(_ kind: CallKind, waitsUntilSigned: Bool, changesInCall: Int) {
     isAboutRecords = kind.isAboutRecords
@@ -27,6 +28,7 @@ struct LoadSummary {
     guard case .success = outcome else { return }
     succeededCount += changesInCall
     if request.ticket != nil { undecidedCount += changesInCall }
+    if request.isReplayed { replayedCount += changesInCall }
   }
 
   /// Such as "3 writes are stored". Nil if the messages about failed and undecided writes have said everything.
@@ -37,8 +39,9 @@ struct LoadSummary {
     let noun = isAboutRecords ? "write" : "call"
     let namesTotal = isComplete && succeededCount < answeredCount
     let subject = namesTotal ? "\(succeededCount) of \(counted(answeredCount, noun))" : counted(succeededCount, noun)
-    guard isAboutRecords else { return "\(subject) succeeded" }
+    let repeats = replayedCount == 0 ? "" : ", including \(replayedCount) from an earlier run"
+    guard isAboutRecords else { return "\(subject) succeeded\(repeats)" }
     let state = waitsUntilSigned && undecidedCount == 0 ? "signed" : "stored"
-    return "\(subject) \(succeededCount == 1 ? "is" : "are") \(state)"
+    return "\(subject) \(succeededCount == 1 ? "is" : "are") \(state)\(repeats)"
   }
 }

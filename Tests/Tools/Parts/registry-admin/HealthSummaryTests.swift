@@ -65,6 +65,13 @@ import Testing
     #expect(summary.line == "Problem: c has been silent for 14 s (and 1 more). Writes here are not being signed.")
   }
 
+  @Test func anIndexerWithAFullDiskMayStillVote() {
+    var summary = cluster(.up, .up, .silent)
+    summary.members[1].voteObstacle = VoteObstacle(reason: "disk-full", isLasting: true)
+    summary.problems.append(NodeWait(.cannotVote, "", from: [Self.key(1)]))
+    #expect(summary.line == "Problem: c has been silent for 14 s (and 1 more). Writes so far are signed.")
+  }
+
   @Test func theGravestProblemComesFirst() {
     var summary = cluster(.up, .up, .up)
     summary.problems = [NodeWait(.backup, ""), NodeWait(.clock, ""), NodeWait(.diskFull, "")]

@@ -24,9 +24,17 @@ import ToolKit
     let texts = keys.map { KeyIdentifier.encode($0) }
     #expect(names.shortened("\(texts[0]) (a), \(texts[1]): up") == "a, \(texts[1].prefix(8)): up")
     #expect(names.shortened("\(texts[0])@host:1 (a): refused") == "a at host:1: refused")
-    for text in ["run `registry-admin confirm \(texts[0])`", "with --peer \(texts[0])@host:1", "by \(texts[3])"] {
+    let copied = ["run `registry-admin confirm \(texts[0])`", "with --peer \(texts[0])@host:1", "by \(texts[3])"]
+    for text in copied + ["/srv/\(texts[0]), 1 KiB", "/srv/db-\(texts[0])", "in \(texts[0])/secrets"] {
       #expect(names.shortened(text) == text)
     }
+  }
+
+  @Test func namelessNodesWithTheSameShortKeyKeepTheirKeys() throws {
+    let twins = [1, 2].map { Fixed32([UInt8](repeating: 7, count: 31) + [$0])! }
+    let nodes = twins.map { LiveStatus.Node(key: $0, card: nil) }
+    let names = ShortNames(nodes, removed: [], try OutputOptions.parse([]))
+    #expect(twins.map { names[$0] } == twins.map { KeyIdentifier.encode($0) })
   }
 
   @Test func aRemovedMemberLeavesItsNameToItsSuccessor() throws {

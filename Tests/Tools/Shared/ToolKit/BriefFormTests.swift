@@ -16,6 +16,8 @@ import Testing
     #expect(BriefText.cut("with 1234 versions", to: 8) == "with …")
     #expect(BriefText.cut("size 12.75 GiB", to: 8) == "size …")
     #expect(BriefText.cut("with 1234 versions", to: 10) == "with 1234…")
+    for limit in 7...12 { #expect(BriefText.cut("rate 1.5e-300 or so", to: limit) == "rate …") }
+    #expect(BriefText.cut("the 2nd-best", to: 9) == "the 2nd-…")
   }
 
   @Test func shortKeysMustBeUnique() throws {
@@ -34,6 +36,7 @@ import Testing
     #expect(
       BriefText.wrap("hint  run `hc-log verify a b`, or 模型 模型 模型", to: 20, indent: 6)
         == ["hint  run", "`hc-log verify a b`,", "      or 模型 模型", "      模型"])
+    #expect(BriefText.wrap("one two   three four", to: 8, indent: 0) == ["one", "two   three", "four"])
     // A backtick without a partner begins no command.
     #expect(BriefText.wrap("it`s a long line", to: 8, indent: 0) == ["it`s a", "long", "line"])
   }

@@ -52,7 +52,7 @@ package struct RemainingAccess {
     if isRestricted {
       let history = readsLog ? try? history(of: member) : nil
       do { try addGrants(history) } catch {
-        add(.review, "the grants cannot be read here yet: review `registry-admin grants` at another node")
+        add(.review, "the grants cannot be read here yet: review them at another node")
       }
       addMembers(history?.members.subtracting([member]) ?? [])
     }

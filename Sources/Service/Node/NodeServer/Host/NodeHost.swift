@@ -114,7 +114,7 @@ package final class NodeHost: @unchecked Sendable {
     self.reporter = reporter
     service.index = index.index
     assembly.onEvent = { reporter.happened($0, node) }
-    assembly.onNotice = { reporter.notice($0, event: $1, remedyAt: $1 == "no-vote" ? .here : .elsewhere) }
+    assembly.onNotice = { reporter.notice($0, event: $1, remedyAt: .ofRemedy(forEvent: $1)) }
     assembly.onProblem = { reporter.problem($0) }
     jobs = configuration.jobs.map { JobScheduler($0, of: self, reporter, at: TransportLoop.now) }
     initialFetch = InitialFetch(self, at: TransportLoop.now)

@@ -13,11 +13,22 @@ extension NodeWait {
   }
 
   private func placeOfRemedy(_ localKey: Fixed32?) -> QuotedCommand.Place {
-    switch knownReason {
+    guard knownReason == .missingProgram else { return .ofRemedy(for: knownReason) }
+    return keys.first == localKey ? .here : .elsewhere
+  }
+}
+
+extension QuotedCommand.Place {
+  /// Where the commands in a notice of the node must run. A notice about a wait has the reason of that wait as its event.
+  static func ofRemedy(forEvent event: String) -> Self {
+    event == "no-vote" ? .here : ofRemedy(for: NodeStatus.Reason(rawValue: event))
+  }
+
+  fileprivate static func ofRemedy(for reason: NodeStatus.Reason?) -> Self {
+    switch reason {
     case .recovery, .unconfirmed, .stage, .program, .damaged, .diverged, .otherCluster, .backup, .compaction, .copies,
       .files, .diskFull, .diskLow, .absentMember, .memberInDoubt:
       .here
-    case .missingProgram: keys.first == localKey ? .here : .elsewhere
     default: .elsewhere
     }
   }

@@ -118,7 +118,7 @@ package final class Reporter: Sendable {
     case .silent(let card): member(card, isSilent: true)
     case .heardAgain(let card): member(card, isSilent: false)
     case .failed(.store(let text, let remedy, _)): problem("the store failed: \(text)", hint: remedy)
-    case .failed(let failure): problem("\(failure)")
+    case .failed(let failure): problem("\(failure)", remedyAt: .here)
     case .recovered(.store): notice("the store works again", event: "recovered")
     case .recovered: notice("the node works again", event: "recovered")
     }
@@ -187,11 +187,11 @@ package final class Reporter: Sendable {
   }
 
   /// Reports a failure after which the server continues.
-  package func problem(_ text: String, hint: String? = nil) {
+  package func problem(_ text: String, hint: String? = nil, remedyAt place: QuotedCommand.Place = .elsewhere) {
     if isJSON {
       say(text, ["event": "error", "message": .string(text)])
     } else {
-      write(.error(text))
+      write(.error(QuotedCommand.aimingAll(in: text, at: place)))
       if let hint { write(.hint(hint)) }
     }
   }

@@ -16,23 +16,17 @@ package enum BriefText {
   package static func cut(_ text: String, to limit: Int) -> String {
     guard width(text) > limit else { return text }
     var room = limit - width(ellipsis)
-    var kept = ""
-    for character in text {
+    let end = text.firstIndex { character in
       room -= width(String(character))
-      if room < 0 { break }
-      kept.append(character)
+      return room < 0
     }
-    if text.dropFirst(kept.count).first.map(isOfNumber) == true {
-      while kept.last.map(isOfNumber) == true { kept.removeLast() }
-    }
-    return kept + ellipsis
+    return text[..<NumberBoundary.start(at: end ?? text.endIndex, in: text)] + ellipsis
   }
-
-  private static func isOfNumber(_ character: Character) -> Bool { ("0"..."9").contains(character) || character == "." }
 
   /// Breaks a line at the spaces behind its first `indent` columns, and indents the further lines by as much.
   ///
   /// Words, and commands in backticks, stay whole even if they are wider than `limit`, so that a person can copy them.
+  /// A break takes the place of exactly one space, so a value with a run of spaces keeps that run.
   static func wrap(_ text: String, to limit: Int, indent: Int) -> [String] {
     guard width(text) > limit else { return [text] }
     var label = ""
@@ -41,11 +35,9 @@ package enum BriefText {
     let words = unbreakableWords(of: rest)
     var lines = [label + words[0]]
     var column = width(lines[0])
-    var gap = 0
     for word in words.dropFirst() {
-      gap += 1
-      guard !word.isEmpty else { continue }
       let needed = width(word)
+      var gap = 1
       if column + gap + needed > limit {
         lines.append("")
         column = 0
@@ -53,26 +45,29 @@ package enum BriefText {
       }
       lines[lines.count - 1] += String(repeating: " ", count: gap) + word
       column += gap + needed
-      gap = 0
     }
     return lines
   }
 
-  /// Splits a text at each space that is not between two backticks.
+  /// Splits a text at each single space that is not between two backticks.
   private static func unbreakableWords(of text: Substring) -> [String] {
     var backticksLeft = text.count { $0 == "`" }
     var isInCommand = false
     var words = [""]
-    for character in text {
+    var previous: Character = " "
+    var rest = text
+    while let character = rest.popFirst() {
       if character == "`" {
         backticksLeft -= 1
         isInCommand = !isInCommand && backticksLeft > 0
       }
-      if character == " ", !isInCommand {
+      let isSingleSpace = character == " " && previous != " " && rest.first ?? " " != " "
+      if isSingleSpace, !isInCommand {
         words.append("")
       } else {
         words[words.count - 1].append(character)
       }
+      previous = character
     }
     return words
   }

@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 package import JSON
 
@@ -32,23 +33,25 @@ package struct RecordText {
   private var key: [JSON] = []
   private var fields: [Field] = []
   private var isKnown = false
+  private let keepsNulls: Bool
 
   /// - Parameters:
   ///   - keyPaths: the fields of the key, with a dot before the name of a nested field.
   ///   - keepsNulls: whether null has a meaning, as in a patch, where it clears a field.
   package init(_ record: JSON, keyPaths: [String], keepsNulls: Bool = false) {
+    self.keepsNulls = keepsNulls
     guard let object = record.object else {
       key = [record]
       return
     }
     key = keyPaths.compactMap { path in path.split(separator: ".").reduce(Optional(record)) { $0?[String($1)] } }
-    for (name, value) in object where keepsNulls || !value.isNull {
-      if !keyPaths.contains(where: name.isExactly) { fields.append(Field(name: name, value: value)) }
+    for (name, value) in object where !keyPaths.contains(where: name.isExactly) {
+      fields.append(Field(name: name, value: value))
     }
   }
 
   /// The record for a reader who knows its key, and looks for the difference from another state of the record. The fields that
-  /// differ come first, where a cut spares them.
+  /// differ come first, where a cut spares them, and include those that have lost their values.
   ///
   /// - Parameter other: nil if there is no other state.
   package func contrasted(with other: RecordText?) -> RecordText {
@@ -56,11 +59,14 @@ package struct RecordText {
     result.isKnown = true
     guard let other else { return result }
     for (index, field) in fields.enumerated() {
-      let otherValue = other.fields.first { $0.name.isExactly(field.name) }?.value ?? .null
+      // A patch or a deletion says nothing about the fields that it lacks.
+      guard let otherValue = other.fields.first(where: { $0.name.isExactly(field.name) })?.value else { continue }
       if otherValue != field.value { result.fields[index].otherValue = otherValue }
     }
     return result
   }
+
+  private var shownFields: [Field] { fields.filter { keepsNulls || !$0.value.isNull || $0.otherValue != nil } }
 
   /// The words, escaped for a terminal.
   package func text(_ extent: Extent) -> String {
@@ -70,21 +76,22 @@ package struct RecordText {
 
   package func keyText(_ extent: Extent) -> String {
     let text = key.map { Self.word($0, extent, isKey: true) }.joined(separator: " ")
-    let isLeftOut = extent == .summary && isKnown && !fields.isEmpty && BriefText.width(text) > Self.widestKnownKey
+    let isLeftOut = extent == .summary && isKnown && !shownFields.isEmpty && BriefText.width(text) > Self.widestKnownKey
     return isLeftOut ? Self.ellipsis : text
   }
 
-  /// The fields that differ, shortest first; then the other fields; and last keys and hashes, which tell a reader least.
+  /// The fields that differ, shortest first; then the other fields; and last keys and hashes, which tell a reader least
+  /// unless they are an id.
   package func fieldsText(_ extent: Extent) -> String {
     var differing: [String] = []
     var plain: [String] = []
     var hashes: [String] = []
-    for field in fields {
+    for field in shownFields {
       let value = extent == .whole ? field.value : Self.fromDifference(field)
       let word = Self.word(.string(field.name), .whole, isKey: true) + "=" + Self.word(value, extent, isKey: false)
       if field.otherValue != nil {
         differing.append(word)
-      } else if field.value.string.flatMap(Self.shortHash) != nil {
+      } else if field.name != "id", field.value.string.flatMap(Self.shortHash) != nil {
         hashes.append(word)
       } else {
         plain.append(word)
@@ -100,13 +107,14 @@ package struct RecordText {
     }
     let sharedCount = zip(text, other).prefix { $0 == $1 }.count
     guard sharedCount > 2 * contextLength else { return field.value }
-    return .string(ellipsis + text.dropFirst(sharedCount - contextLength))
+    let start = NumberBoundary.start(at: text.index(text.startIndex, offsetBy: sharedCount - contextLength), in: text)
+    return .string(start == text.startIndex ? text : ellipsis + text[start...])
   }
 
   /// A text has quotation marks only if it could be taken for several words, or for a value of another type.
   private static func word(_ value: JSON, _ extent: Extent, isKey: Bool) -> String {
     let value = extent == .whole ? value : withShortHashes(value)
-    guard let text = value.string, isOneWord(text) else { return SafeText.terminal(SafeText.line(value.text())) }
+    guard let text = value.string, isOneWord(text) else { return SafeText.terminal(value.text()) }
     let looksLikeJSON = !isKey && (try? JSON(parsing: text)) != nil
     return looksLikeJSON ? value.text() : SafeText.terminal(text)
   }
@@ -125,10 +133,10 @@ package struct RecordText {
     return .object(JSONObject(object.map { ($0, withShortHashes($1)) }))
   }
 
-  /// The beginning of 32 bytes in hex or in z-base-32; nil for any other text. Hex keeps as many digits as the short id of a
-  /// model's version has.
+  /// The beginning of a key, a hash or the id of a model's version; nil for any other text. Hex keeps as many digits as the
+  /// short id of a version has.
   private static func shortHash(_ text: String) -> String? {
-    let isHex = text.utf8.count == 64 && text.allSatisfy(\.isHexDigit)
+    let isHex = [40, 64].contains(text.utf8.count) && text.allSatisfy(\.isHexDigit)
     let isKey = text.utf8.count == 52 && text.utf8.allSatisfy("ybndrfg8ejkmcpqxot1uwisza345h769".utf8.contains)
     guard isHex || isKey else { return nil }
     return text.prefix(isHex ? 12 : BriefText.shortKeyLength) + ellipsis
