@@ -20,8 +20,10 @@ enum FindingsText {
     let (line, tone) = answer(findings)
     try output.line(line, tone: tone)
     try output.line()
-    let notable = [.fail, .warn].flatMap { result in findings.filter { $0.result == result } }
-    for finding in notable + findings.filter({ $0.result == .ok && $0.isNotice }) { try write(finding, to: output) }
+    let notable = [.fail, .warn, .ok].flatMap { result in
+      findings.filter { $0.result == result && (result != .ok || $0.isNotice) }
+    }
+    for finding in notable { try write(finding, to: output) }
     let passed = checks(of: findings).filter { check in !notable.contains { $0.check == check } && check != "verdict" }
     if !passed.isEmpty {
       try output.line("ok    " + passed.joined(separator: ", "), hangingBy: 6)

@@ -49,7 +49,6 @@ struct BatchReport {
       if !isHidden { lines.append(line(call.request, outcome)) }
     }
     counted(tally)
-    if output.isTerminal, !lines.isEmpty { Progress.erase() }
     for line in lines { try output.line(line) }
     try output.flush()
   }

@@ -119,6 +119,7 @@ public final class Output {
 
   public func flush() throws(ToolError) {
     guard !buffer.isEmpty else { return }
+    if isTerminal { Progress.erase() }
     let code = buffer.withUnsafeBytes { System.writeAll(descriptor, $0) }
     buffer.removeAll(keepingCapacity: true)
     try check(code)

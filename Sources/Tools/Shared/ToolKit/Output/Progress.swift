@@ -80,7 +80,7 @@ public struct Progress: ~Copyable {
   static var erasure: String { isDrawn.exchange(false, ordering: .relaxed) ? "\r\u{1b}[K" : "" }
 
   /// Erases the line, so that other output can take its place. The next step draws the line again.
-  package static func erase() {
+  static func erase() {
     var text = erasure
     if !text.isEmpty { _ = text.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) } }
   }
