@@ -8,11 +8,11 @@ package enum NumberBoundary {
     return start
   }
 
-  /// Digits and points belong to a number, and so does the `e`, `e+` or `e-` before an exponent.
+  /// Besides digits, a number has the points and commas between them, and the `e`, `e+` or `e-` before an exponent.
   private static func isOfNumber(_ index: String.Index, in text: String) -> Bool {
     let before = text[..<index].reversed()
     switch text[index] {
-    case ".": return true
+    case ".", ",": return isDigit(before.first) && isDigit(text[index...].dropFirst().first)
     case "e", "E": return isDigit(before.first) && isDigit(text[index...].dropFirst().first { !"+-".contains($0) })
     case "+", "-": return ["e", "E"].contains(before.first) && isDigit(before.dropFirst().first)
     case let character: return isDigit(character)

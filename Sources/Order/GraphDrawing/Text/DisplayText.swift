@@ -53,7 +53,9 @@ public enum DisplayText {
       if used > room { break }
       result.unicodeScalars.append(scalar)
     }
-    guard keepsNumbersWhole, let end = text.dropFirst(result.count).indices.first else { return result + mark }
+    guard keepsNumbersWhole else { return result + mark }
+    let keptEnd = text.utf8.index(text.startIndex, offsetBy: result.utf8.count)
+    let end = text.indices.last { $0 <= keptEnd } ?? text.startIndex
     return text[..<NumberBoundary.start(at: end, in: text)] + mark
   }
 

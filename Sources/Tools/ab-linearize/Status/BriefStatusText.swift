@@ -53,17 +53,14 @@ struct BriefStatusText {
     var table = Table(
       layout: [Table.Column("WRITER", .left), Table.Column("ROLE", .left)] + (hasState ? [state] : []) + [
         Table.Column("HERE", .right), Table.Column("ORDERED", .right, dropRank: 2), Table.Column("INDEXED", .right),
-        Table.Column("SIGNED", .right, dropRank: 1), Table.Column("HAS SEEN", .left, isCut: true, dropRank: 0),
+        Table.Column("HAS SEEN", .left, isCut: true, dropRank: 0),
       ])
     for writer in status.writers.sorted(by: { names($0.key) < names($1.key) }) {
       let name = names(writer.key) + (writer.isLocal ? " (this)" : "")
       let role = ([writer.role] + writer.troubles(names)).joined(separator: ", ")
       let here = "\(writer.length)" + (writer.announcedLength > writer.length ? " of \(writer.announcedLength)" : "")
       let seen = writer.heads.filter { $0.key != writer.key }.map { names($0) }.sorted().joined(separator: " ")
-      let progress = [
-        here, "\(writer.orderedLength)", "\(writer.indexedLength)", writer.signedSystemLength.map { "\($0)" } ?? "-",
-        seen.isEmpty ? "-" : seen,
-      ]
+      let progress = [here, "\(writer.orderedLength)", "\(writer.indexedLength)", seen.isEmpty ? "-" : seen]
       let first = [Table.Cell(name), Table.Cell(role)] + (hasState ? [self.state(of: writer)] : [])
       table.add(cells: first + progress.map { Table.Cell($0) })
     }

@@ -169,7 +169,8 @@ struct OperationText {
   }
 
   private func step(_ kind: Change.Kind, _ collection: String, _ record: JSON) -> Step {
-    let text = RecordText(record, keyPaths: keyPaths(of: collection) ?? [], keepsNulls: kind == .patch)
+    let text = RecordText(
+      record, keyPaths: keyPaths(of: collection) ?? [], keepsNulls: kind == .patch, isComplete: kind == .put)
     return Step(name: SafeText.line("\(kind)-\(collection)"), record: text)
   }
 

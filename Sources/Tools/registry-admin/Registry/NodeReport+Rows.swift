@@ -90,7 +90,7 @@ extension NodeReport {
       rows.add("conflicts", advise(counts + "; `ab-linearize conflicts` lists them"), as: kind)
     }
     if let backup = status.clusterBackup {
-      rows.add("last snapshot", backup.text, as: backup.neglect == nil ? .fact : .warning)
+      rows.add("last snapshot", advise(backup.text), as: backup.neglect == nil ? .fact : .warning)
     }
     if let job = status.live?.compaction {
       let text = job.time == nil && !job.isDue ? "no history is old enough yet" : job.text

@@ -17,6 +17,8 @@ import Testing
     #expect(BriefText.cut("size 12.75 GiB", to: 8) == "size …")
     #expect(BriefText.cut("with 1234 versions", to: 10) == "with 1234…")
     for limit in 7...12 { #expect(BriefText.cut("rate 1.5e-300 or so", to: limit) == "rate …") }
+    #expect(BriefText.cut("of 1,234,567 rows", to: 10) == "of …")
+    #expect(BriefText.cut("wait.......", to: 7) == "wait..…")
     #expect(BriefText.cut("the 2nd-best", to: 9) == "the 2nd-…")
   }
 

@@ -34,11 +34,14 @@ package struct RecordText {
   private var fields: [Field] = []
   private var isKnown = false
   private let keepsNulls: Bool
+  private let isComplete: Bool
 
   /// - Parameters:
   ///   - keyPaths: the fields of the key, with a dot before the name of a nested field.
   ///   - keepsNulls: whether null has a meaning, as in a patch, where it clears a field.
-  package init(_ record: JSON, keyPaths: [String], keepsNulls: Bool = false) {
+  ///   - isComplete: whether a field that is missing has no value, as in a put.
+  package init(_ record: JSON, keyPaths: [String], keepsNulls: Bool = false, isComplete: Bool = false) {
+    self.isComplete = isComplete
     self.keepsNulls = keepsNulls
     guard let object = record.object else {
       key = [record]
@@ -58,13 +61,18 @@ package struct RecordText {
     var result = self
     result.isKnown = true
     guard let other else { return result }
-    for (index, field) in fields.enumerated() {
-      // A patch or a deletion says nothing about the fields that it lacks.
-      guard let otherValue = other.fields.first(where: { $0.name.isExactly(field.name) })?.value else { continue }
+    for field in other.fields where isComplete && !has(field.name) {
+      result.fields.append(Field(name: field.name, value: .null))
+    }
+    // A patch or a deletion says nothing about the fields that it lacks.
+    for (index, field) in result.fields.enumerated() where other.isComplete || other.has(field.name) {
+      let otherValue = other.fields.first { $0.name.isExactly(field.name) }?.value ?? .null
       if otherValue != field.value { result.fields[index].otherValue = otherValue }
     }
     return result
   }
+
+  private func has(_ name: String) -> Bool { fields.contains { $0.name.isExactly(name) } }
 
   private var shownFields: [Field] { fields.filter { keepsNulls || !$0.value.isNull || $0.otherValue != nil } }
 
@@ -136,7 +144,7 @@ package struct RecordText {
   /// The beginning of a key, a hash or the id of a model's version; nil for any other text. Hex keeps as many digits as the
   /// short id of a version has.
   private static func shortHash(_ text: String) -> String? {
-    let isHex = [40, 64].contains(text.utf8.count) && text.allSatisfy(\.isHexDigit)
+    let isHex = [40, 64].contains(text.utf8.count) && text.allSatisfy(\.isHexDigit) && !text.allSatisfy(\.isNumber)
     let isKey = text.utf8.count == 52 && text.utf8.allSatisfy("ybndrfg8ejkmcpqxot1uwisza345h769".utf8.contains)
     guard isHex || isKey else { return nil }
     return text.prefix(isHex ? 12 : BriefText.shortKeyLength) + ellipsis
