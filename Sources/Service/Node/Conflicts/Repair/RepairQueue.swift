@@ -4,15 +4,20 @@ import Database
 /// The order in which conflicts get their requests.
 ///
 /// A lost sum that does not fit its record may fit after other repairs, as a sale does after a lost delivery. Such a conflict
-/// is tried again in another round, so that a second run finds nothing more to bring back. The other replaced writes of its
-/// record keep their places behind that conflict, unless they change a field of the sum.
+/// is tried again in another round, so that a second run finds nothing more to bring back. If its write also sets fields, the
+/// other replaced writes to those fields keep their places behind that conflict, unless they change a field of the sum.
 struct RepairQueue {
+  /// The fields of a record that the waiting conflicts change.
+  private struct AwaitedFields {
+    var summed: Set<ExactText> = []
+    var others: Set<ExactText> = []
+  }
+
   private var round: ArraySlice<ConflictMark>
   private var nextRound: [ConflictMark] = []
   /// The conflicts whose sums have not fitted in this round.
   private var misfits: Set<ConflictID> = []
-  /// The fields of those sums, by their records.
-  private var awaitedFields: [[UInt8]: Set<ExactText>] = [:]
+  private var awaitedFields: [[UInt8]: AwaitedFields] = [:]
   /// Whether a request has followed the first misfit of this round.
   private var hasProgressed = false
   /// The misfits of rounds without progress, which no further round would help.
@@ -42,12 +47,14 @@ struct RepairQueue {
 
   /// Takes the conflict from ``next()``, and returns whether that conflict must wait behind a misfit, and will come again.
   mutating func holdsBack(_ conflict: Conflict) -> Bool {
-    guard case .replaced(let record, let loser, _) = conflict.cause, let fields = awaitedFields[record.target] else {
+    guard case .replaced(let record, let loser, _) = conflict.cause, let awaited = awaitedFields[record.target] else {
       return false
     }
-    let mayHelp = loser.changed.contains { path in path.first.map(fields.contains) ?? true }
-    if !mayHelp { nextRound.append(conflict.mark) }
-    return !mayHelp
+    let fields = Set(loser.changed.compactMap(\.first))
+    guard !fields.isDisjoint(with: awaited.others), fields.isDisjoint(with: awaited.summed) else { return false }
+    awaitedFields[record.target]?.others.formUnion(fields)
+    nextRound.append(conflict.mark)
+    return true
   }
 
   /// Takes the advice on the conflict from ``next()``, and returns whether that conflict will come again.
@@ -57,7 +64,11 @@ struct RepairQueue {
     switch advice {
     case .left(.doesNotFit) where !hopeless.contains(conflict.mark.id):
       misfits.insert(conflict.mark.id)
-      awaitedFields[record.target, default: []].formUnion((loser.change?.summedFields ?? []).map { ExactText($0) })
+      let summed = Set((loser.change?.summedFields ?? []).map { ExactText($0) })
+      var awaited = awaitedFields[record.target] ?? AwaitedFields()
+      awaited.summed.formUnion(summed)
+      awaited.others.formUnion(Set(loser.changed.compactMap(\.first)).subtracting(summed))
+      awaitedFields[record.target] = awaited
     // The repair of the misfit may restore the values that this conflict expects.
     case .left(.laterWork) where awaitedFields[record.target] != nil: break
     default: return false
