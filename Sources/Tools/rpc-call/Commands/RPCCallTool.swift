@@ -115,7 +115,7 @@ struct RPCCallTool: ToolCommand {
   var json: String?
 
   /// A shell makes several words of JSON without quotes, at its spaces and commas.
-  @Argument(help: .private)
+  @Argument(help: ArgumentHelp("Further words, which are refused.", visibility: .private))
   var surplus: [String] = []
 
   private var isBatch: Bool { batch || json == "-" }

@@ -93,7 +93,10 @@ import Testing
       // A path is never broken, and can have any length.
       let lines = shown.split(whereSeparator: \.isNewline).filter { !$0.contains(registry.store.folder.path) }
       #expect(lines.count > 1 && lines.allSatisfy { $0.count <= 80 }, "\(line): \(shown)")
-      if line.hasPrefix("hdb-view") { #expect(shown.contains(KeyIdentifier.encode(key)), "\(line)") }
+      guard line.hasPrefix("hdb-view") else { continue }
+      // The history gives each change one line, and has the whole values only on request.
+      let whole = try line == "hdb-view history" ? terminal(registry.store, "stty cols 80; \(line) --full") : shown
+      #expect(whole.contains(KeyIdentifier.encode(key)), "\(line)")
     }
   }
 }
