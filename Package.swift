@@ -426,6 +426,7 @@ let package = Package(
     tests("Service/VerifiedReader", ["DatabaseNode", "Models"]),
     tests("Service/HubProtocol", ["ModelCard", "Upstream"]),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
+    tests("Tools/Shared/ReplicationToolKit", ["ByteCoding", "Replication"]),
     tests(
       "Tools/Shared/ApplyProgram",
       ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),

@@ -107,6 +107,6 @@ package struct RemoteLog {
     length = max(length, status.remoteLength, status.newestFork == status.fork ? status.newestForkLength : 0)
     (newestFork, newestForkLength) = (status.newestFork, status.newestForkLength)
     outdatedLength = status.outdatedLength
-    isKnown = isKnown || status.peers.contains(where: \.hasManifest)
+    isKnown = isKnown || length > 0 || status.peers.contains(where: \.hasManifest)
   }
 }

@@ -47,8 +47,11 @@ import Testing
     try await Cluster.expectEqualViews([a, b])
     let c = try ClusterNode(bootstrap: base, peers: [a])
     try await c.waitForMessage("fast-forward from system length")
-    for index in 0..<6 { try await (index % 2 == 0 ? a : b).put("late \(index)") }
-    try await Cluster.expectEqualViews([a, b, c])
+    for index in 0..<6 {
+      try await (index % 2 == 0 ? a : b).put("late \(index)")
+      // If the late node fell behind by all these writes, it would skip them, too.
+      try await Cluster.expectEqualViews([a, b, c])
+    }
     // Without the other indexer, no more nodes become final.
     try b.crash()
     // The last votes of the lost node come before the entry. What is left are the third node and this test.
