@@ -204,8 +204,8 @@ public final class Autobase {
   package var isExcusedFromHandovers: ((Fixed32) -> Bool)?
   /// Whether the application has all that it needs for any value. Until then, a new indexer does not take its vote.
   package var canApplyAll: () -> Bool = { true }
-  /// Whether the owner of the base lets it append votes. The base asks before it decides on one by itself.
-  package var permitsVotes: () -> Bool = { true }
+  /// The owner's rule for appends to the local log; nil if the owner has none.
+  package var gate: (any AppendGate)?
   /// See ``setAbstains(_:)``.
   package internal(set) var abstains = false
   /// Number of changes to views or signatures.

@@ -53,8 +53,10 @@ struct RecomputeCommand: AuditedCommand {
           "--force does it anyway; that is safe if they were down before the views parted",
         ])
     }
+    // The new result needs a new signature in the log, which another machine writes, too.
+    if computes, node.logState == .refused { throw AppendRefusal(state: .refused) }
     guard !isDryRun else { return (computes, clears) }
-    if computes { try node.base.recompute() }
+    if computes { try node.logGate.appending(as: .caller) { try node.base.recompute() } }
     if clears {
       record.state = .sound
       try node.save(record)

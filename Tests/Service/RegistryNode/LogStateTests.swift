@@ -78,6 +78,48 @@ import Testing
     #expect(try cluster.members[0].driver.status(at: cluster.now).waits.contains { $0.reason == "unconfirmed" })
   }
 
+  @Test func theBaseOfARefusedCloneAppendsNothingThroughAnyDoor() throws {
+    try found(indexers: 3)
+    // This node has no driver, like that of a command.
+    let node = try RegistryNode(cluster.members[0].node.store)
+    node.logGate.isRefusedClone = true
+    let (base, length) = (node.base, node.base.local?.length)
+    let value = RegistryOperation.putEntry(Entry(name: "a", driveKey: base.key, type: "text")).encoded()
+    #expect(throws: AppendRefusal.self) { try base.append(value) }
+    #expect(throws: AppendRefusal.self) { try base.appendAck() }
+    try base.enqueue(value)
+    #expect(throws: AppendRefusal.self) { try base.advance() }
+    try base.recompute()
+    #expect(base.local?.length == length)
+    try base.refresh()
+    #expect(try node.entryCount() == 0)
+  }
+
+  @Test func aBaseKeepsItsGateWithoutItsNode() throws {
+    try found(indexers: 3)
+    let store = cluster.members[0].node.store
+    func base(in place: UInt64) throws -> Autobase {
+      let node = try RegistryNode(store)
+      node.run = NodeRun(id: 2, place: place)
+      return node.base
+    }
+    try base(in: 1).appendAck()
+    let moved = try base(in: 2)
+    #expect(throws: AppendRefusal.self) { try moved.appendAck() }
+    // No node runs on this store, so a caller has nobody to wait for.
+    try moved.append(RegistryOperation.putEntry(Entry(name: "a", driveKey: moved.key, type: "text")).encoded())
+  }
+
+  @Test func aRecordOfThePlaceThatCannotBeReadHoldsBackVotes() throws {
+    try found(indexers: 3)
+    let node = try RegistryNode(cluster.members[0].node.store)
+    node.run = NodeRun(id: 2, place: 1)
+    try node.store.write {
+      try node.store.namespace(RegistryNode.namespace).get(key: node.base.key).setUserData("hypertools/last-run", [1])
+    }
+    #expect(node.logState == .unconfirmed)
+  }
+
   @Test func allIndexersConfirmAtOnceAndOneAfterAGracePeriod() throws {
     try found(indexers: 3)
     let node = try reboot()

@@ -39,8 +39,11 @@ extension Autobase {
   var mayAcknowledge: Bool {
     guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil else { return false }
     // After a fast-forward, the writer's own entries may refer to others that have not arrived again.
-    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil && permitsVotes()
+    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil && permitsVotes
   }
+
+  /// Whether the ``gate`` lets the base append a vote.
+  package var permitsVotes: Bool { gate?.permitsVotes(by: self) ?? true }
 
   var mayVote: Bool { mayAcknowledge && isIndexer && !holdsBack }
 
@@ -99,10 +102,16 @@ extension Autobase {
 
   /// Whether the local writer is a new indexer that must not write yet, since its first entry gives it its vote.
   package var withholdsFirstNode: Bool {
-    // From the store, since another process may do the ordering.
-    isPendingIndexer
-      && (awaitsViews || (try? local?.userData(UserDataKey.abstains)) != nil || (try? dissent())?.isOutnumbered == true
-        || !canApplyAll())
+    guard isPendingIndexer else { return false }
+    if awaitsViews { return true }
+    do {
+      // The store has this mark before memory does, since another process may do the ordering.
+      let isAbstaining = try local?.userData(UserDataKey.abstains) != nil
+      return try isAbstaining || dissent()?.isOutnumbered == true || !canApplyAll()
+    } catch {
+      // An entry cannot be taken back, so a writer that cannot tell whether its views are right waits.
+      return true
+    }
   }
 
   /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.

@@ -142,9 +142,9 @@ extension Autobase {
       let taken = try takeRemote()
       try noticeLostTail()
       if isRecovering && !queue.isEmpty { throw AutobaseError.notWritable }
-      let localNodes = try takeQueue()
+      let localEntries = try takeQueue()
       if let update = linearizer.update() {
-        let hasNewIndexers = try apply(update, localNodes)
+        let hasNewIndexers = try apply(update, localEntries)
         if hasNewIndexers { try restart() }
         if options.isStepwise, queue.isEmpty {
           lifeCycle = .halfway
@@ -152,13 +152,13 @@ extension Autobase {
         }
         if hasNewIndexers { continue }
       } else if try assemble() {
-        try flush([])
+        try flush(.none)
       }
       if taken > 0 || !wantedWriters.isEmpty { continue }
       // The local vote may have made a piece of a backlog final, and nothing else would bring the next one.
-      if !localNodes.isEmpty, !intake.limits.isEmpty { continue }
+      if !localEntries.nodes.isEmpty, !intake.limits.isEmpty { continue }
       if queue.isEmpty { break }
-      guard !localNodes.isEmpty else {
+      guard !localEntries.nodes.isEmpty else {
         throw AutobaseError.corrupt("the local log holds entries whose references are not stored here")
       }
     }
@@ -179,25 +179,5 @@ extension Autobase {
     let limit = max(options.nodesPerRound, options.isStepwise || linearizer.tipCount < 4_096 ? 0 : linearizer.tipCount)
     return try ReaderSet.load(
       keys, into: linearizer, limit: limit, intake: intake, known: { readers.keys }, open: { try openReader($0) })
-  }
-
-  /// Turns queued values into nodes: one atomic batch, or separate nodes. An optimistic value always stands alone.
-  private func takeQueue() throws -> [Node] {
-    guard let head = queue.first, let local else { return [] }
-    let reader = try openReader(local.key)
-    guard reader.isIdle else { return [] }
-    let count =
-      head.isOptimistic ? 1 : queue.prefix { !$0.isOptimistic && $0.isSeparate == head.isSeparate }.count
-    let values = queue[..<count]
-    queue.removeFirst(count)
-    var nodes: [Node] = []
-    nodes.reserveCapacity(count)
-    for (i, item) in values.enumerated() {
-      nodes.append(
-        linearizer.addLocal(
-          to: reader.window, batch: head.isSeparate ? 1 : UInt64(count - i), value: item.value,
-          isOptimistic: item.isOptimistic))
-    }
-    return nodes
   }
 }

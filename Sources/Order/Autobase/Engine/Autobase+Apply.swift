@@ -21,7 +21,7 @@ extension Autobase {
   /// Applies the changes of a linearizer update, and stores them (docs/reference/formats/autobase.md §6.2).
   ///
   /// - Returns: whether the set of indexers changed, so that the linearizer must be rebuilt.
-  func apply(_ update: Linearizer.Update, _ localNodes: [Node]) throws -> Bool {
+  func apply(_ update: Linearizer.Update, _ localEntries: PermittedEntries) throws -> Bool {
     // Unlink only at the end: nodes of removed writers are reached through nodes that are already processed.
     defer {
       for node in round.processed { node.unlink() }
@@ -33,17 +33,17 @@ extension Autobase {
     try undo(update.undo)
     if info.members == 0 { try system.add(key, isIndexer: true) }
     fastForwardState.minimum = FastForward.defaultMinimum
-    try writing { try applyNodes(update, localCount: localNodes.count) }
+    try writing { try applyNodes(update, localCount: localEntries.nodes.count) }
     if let fork = round.fork {
-      try performFork(fork, localNodes)
+      try performFork(fork, localEntries)
       return true
     }
     try index(round.cut ?? round.indexedCount)
     guard round.cut != nil else {
-      try flush(localNodes)
+      try flush(localEntries)
       return false
     }
-    try migrate(localNodes)
+    try migrate(localEntries)
     return true
   }
 

@@ -109,7 +109,7 @@ extension Autobase {
 
   private func takeState() throws {
     if try needsMigration() {
-      try migrate([])
+      try migrate(.none)
       try restart()
     } else if try !takeTip() {
       try dropTip()

@@ -49,7 +49,7 @@ extension Autobase {
 
   /// Stores a round in which the indexers were replaced, and moves all views. Drops everything applied after the
   /// fork's length: the new indexers order it again.
-  func performFork(_ fork: PendingFork, _ localNodes: [Node]) throws {
+  func performFork(_ fork: PendingFork, _ localEntries: PermittedEntries) throws {
     if fork.length > indexedLength { try index(round.indexedCount) }
     try truncate(to: fork.length, isForking: true)
     tip.reset()
@@ -80,7 +80,7 @@ extension Autobase {
       return moves
     }
     tip.begin(at: system.length, info)
-    try flush(localNodes, next: manifests[manifests.count - 1].manifest.key, isForking: true)
+    try flush(localEntries, next: manifests[manifests.count - 1].manifest.key, isForking: true)
     // Signatures at this length or beyond belong to the old core.
     if signatures.signedLength >= indexedLength { signatures.own.dropSignatures() }
     try move(manifests)

@@ -27,7 +27,7 @@ extension Autobase {
       try loadState(keepingGraph: keepingGraph)
       if dropsTip {
         try dropTip()
-        try flush([])
+        try flush(.none)
         lifeCycle = .current
       }
     } catch  where Self.isCorruption(error) && mayWrite && allViews.allSatisfy({ $0.needed.isEmpty }) {

@@ -23,7 +23,7 @@ extension Autobase {
   /// Stores a round whose last indexed node changed the set of indexers, and moves all views to the cores of the
   /// new set. Drops everything applied after that node: it is ordered and applied again (docs/reference/formats/autobase.md
   /// §9).
-  func migrate(_ localNodes: [Node]) throws {
+  func migrate(_ localEntries: PermittedEntries) throws {
     try truncate(to: indexedLength)
     tip.reset()
     let indexers = try info.indexers.map { try ViewSet.manifest(of: $0.key, storage) }
@@ -35,7 +35,7 @@ extension Autobase {
       next.linked = [options.linksOldEncryption ? encryption.key : manifests[manifests.count - 1].manifest.key]
     }
     manifests.append((system.view, next))
-    try flush(localNodes, next: next.key)
+    try flush(localEntries, next: next.key)
     try move(manifests, isHandover: isExcusedFromHandovers != nil && system.view.manifest.quorum > 0)
   }
 

@@ -62,7 +62,8 @@ extension Autobase {
       if let target = work.move { try move(to: target) }
       try change(isRelaxed: true) {
         for source in work.sources { source.told.map { signatures.hear($0, from: source.key) } }
-        if work.votes { try enqueueAck() }
+        // The gate may let a caller append and still hold back votes. The instance that has that caller then takes the step.
+        if work.votes, permitsVotes { try enqueueAck() }
         try advanceUntilIdle()
       }
     }

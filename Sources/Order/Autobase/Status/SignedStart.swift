@@ -112,7 +112,7 @@ package final class SignedStart {
     try base.system.reset()
     base.tip.begin(at: base.length, own)
     try base.restart()
-    try base.flush([])
+    try base.flush(.none)
   }
 }
 

@@ -30,6 +30,8 @@ public final class NodeLock {
       close(first)
       throw error
     }
+    // Stages write nothing to the shared file, whose time must still show the start: see `ageMilliseconds`.
+    futimens(first, nil)
     // The process id in the file is only for people and for the error above. Only the lock counts.
     let text = Array("\(getpid())\n".utf8)
     _ = ftruncate(descriptor, 0)
@@ -73,6 +75,15 @@ public final class NodeLock {
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
     return flock(descriptor, LOCK_SH | LOCK_NB) == 0 ? nil : read(descriptor)
+  }
+
+  /// How long ago the node of a store, or the last of its stages, has started; nil if the lock file cannot be read.
+  package static func ageMilliseconds(directory: String) -> UInt64? {
+    var file = stat()
+    guard stat(directory + "/" + fileName, &file) == 0 else { return nil }
+    let start = Int64(file.st_mtim.tv_sec) * 1_000 + Int64(file.st_mtim.tv_nsec) / 1_000_000
+    // A clock that was set back after the start must not keep the node young for hours.
+    return (Int64(clamping: SystemClock.milliseconds()) - start).magnitude
   }
 
   /// Whether any process has ever been the node of a store.

@@ -37,14 +37,8 @@ public final class RegistryNode {
   public let application: RegistryApplication
   /// The key pair by which callers know the node; nil when the store is read-only and its secrets are missing.
   public let serverKeyPair: KeyPair?
-  /// Whether another node has run with this one's keys; see ``RefusedClone``.
-  package lazy var isRefusedClone = directory.map { RefusedClone(directory: $0).isNoted } ?? false
-  /// This process's run on the store; nil for a store in memory, which no older copy can replace.
-  package lazy var run = directory.map { NodeRun(directory: $0) }
-  /// False while callers wait in ``LogState/unconfirmed``. A running node counts that time; a tool waits before it opens the node.
-  package var hasWaitedForPeers = true
-  /// What ``isInNewPlace`` and ``isUnconfirmed`` have read in the store. Neither fact is ever undone.
-  var (isPlaceRecorded, hasMetPeer) = (false, false)
+  /// Decides about every append to the node's own log.
+  package let logGate: LogGate
   let historyGauge = HistoryGauge()
 
   /// Opens the node of a store. Creates a new registry when the store holds none.
@@ -54,8 +48,10 @@ public final class RegistryNode {
   ///   - bootstrap: the key of the registry; nil for the one that the store remembers, or a new one.
   /// - Throws: ``StoreError``, ``AutobaseError``, ``RegistryNodeError``.
   public init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
-    (self.store, application) = (store, RegistryApplication())
-    (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, nil, .rule)
+    self.store = store
+    application = RegistryApplication()
+    logGate = LogGate(store)
+    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, nil, .rule)
     try noticeOlderDatabase()
     try loadIdentity()
   }
@@ -70,14 +66,15 @@ public final class RegistryNode {
     self.store = store
     application = RegistryApplication()
     (application.programs, application.cacheByteCount) = (programs, cacheByteCount)
-    (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, founding, applier)
+    logGate = LogGate(store)
+    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, founding, applier)
     try noticeOlderDatabase()
     try loadIdentity()
   }
 
   private static func open(
-    _ store: Corestore, _ application: RegistryApplication, _ bootstrap: Fixed32?, _ founding: Definition?,
-    _ applier: Applier
+    _ store: Corestore, _ gate: LogGate, _ application: RegistryApplication, _ bootstrap: Fixed32?,
+    _ founding: Definition?, _ applier: Applier
   ) throws -> (Autobase, RegistryView, KeyPair?) {
     let logs = store.namespace(Self.namespace)
     if let bootstrap, let known = try Self.baseKey(in: store), known != bootstrap {
@@ -89,6 +86,7 @@ public final class RegistryNode {
     let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
       let base = try Autobase(logs, applying, key: bootstrap)
+      base.gate = gate
       // Releases before the versions of models do not name a new core by themselves, and run no programs.
       base.isExcusedFromHandovers = { [key = base.key] in
         (try? card(of: $0, in: store, registry: key))?.operations.contains(ModelOperation.Kind.noteCopies.rawValue)

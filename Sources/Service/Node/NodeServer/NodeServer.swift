@@ -188,7 +188,7 @@ package final class NodeServer: @unchecked Sendable {
     announce(server)
     wait(termination, statusRequests, ready: ready)
     ending()
-    if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
+    if let host, host.refusal != nil { loop.execute { host.node.logGate.isRefusedClone = true } }
     side?.finish()
     let deadline = TransportLoop.now + UInt64(configuration.drainMilliseconds)
     let requests = side.map(beginDrain)

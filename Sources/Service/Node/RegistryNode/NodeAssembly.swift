@@ -95,7 +95,7 @@ package final class NodeAssembly {
     calls.runStep { driver.start(at: now()) }
     guard driver.peers != nil, let run = node.run, let keyPair = node.serverKeyPair else { return }
     driver.cards.clones = CloneCheck(run, keyPair, node, driver.cards, now: now()) { [unowned node] in
-      node.isRefusedClone = true
+      node.logGate.isRefusedClone = true
       onRefusal()
     }
   }

@@ -9,7 +9,11 @@ extension LogState {
   /// - Parameter store: the node's store, opened only for reading.
   package static func awaitConfirmation(in store: Corestore) {
     let end = ContinuousClock.now + .milliseconds(callerWaitMilliseconds)
-    func state() -> LogState? { try? store.read { try RegistryNode(store).logState } }
-    while state()?.decision(for: .caller, hasWaited: ContinuousClock.now >= end) == .wait { usleep(50_000) }
+    while ContinuousClock.now < end {
+      // If the store cannot be read, the command reports that itself. Only the log's gate decides about its append.
+      let state = try? store.read { try RegistryNode(store).logState }
+      guard state == .unconfirmed else { return }
+      usleep(50_000)
+    }
   }
 }

@@ -64,11 +64,12 @@ struct OrderStage {
   /// - Parameter origin: without a `peers` stage, nobody could confirm the log, so the vote counts as a command on a stopped node.
   private func once(_ node: RegistryNode, _ program: ProgramApplication?, as origin: LogState.Origin) throws {
     let base = node.base
-    base.permitsVotes = { [unowned node] in node.decision(for: origin) == .append }
+    // The only running node is this process, which has no peers to wait for.
+    if origin == .caller { node.logGate.countedWaitIsOver = true }
     // Also orders what is stored.
-    let vote = { _ = try base.acknowledge() }
+    let vote = { _ = try node.logGate.appending(as: origin) { try base.acknowledge() } }
     if let program { try program.perform(base, vote) } else { try vote() }
-    if node.logState == .unconfirmed, !base.permitsVotes() {
+    if node.logState == .unconfirmed, node.decision(for: origin) != .append {
       let refusal = AppendRefusal(state: .unconfirmed)
       throw ToolError(
         .temporary, "no vote was given: \(refusal)", hint: QuotedCommand.aimingAll(in: refusal.remedy, at: .here))

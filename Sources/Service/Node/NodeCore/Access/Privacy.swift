@@ -41,9 +41,13 @@ extension RegistryNode {
 
   /// Reads a value stored beside the founder's log, where a node that is restored from a backup finds it, too.
   package func kept<Value: CompactDecodable>(_ name: String) throws -> Value? {
+    try Self.kept(name, in: store, registry: base.key)
+  }
+
+  static func kept<Value: CompactDecodable>(_ name: String, in store: Corestore, registry: Fixed32) throws -> Value? {
     let logs = store.namespace(Self.namespace)
     let bytes = try store.read {
-      try logs.has(key: base.key) ? logs.get(key: base.key, isReadOnly: true).userData(name) : nil
+      try logs.has(key: registry) ? logs.get(key: registry, isReadOnly: true).userData(name) : nil
     }
     return try bytes.map { try Value(decoding: $0) }
   }

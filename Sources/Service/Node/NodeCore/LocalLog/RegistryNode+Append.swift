@@ -3,24 +3,9 @@ import Definitions
 import Hypercore
 import Registry
 
-/// The ways into a node's own log. Each asks the table of ``LogState``. The votes on which the base decides by itself ask it
-/// through `Autobase.permitsVotes`.
+/// Appends on behalf of a named ``LogState/Origin``. The ``LogGate`` would refuse the same entries; these methods ask first, so
+/// that a refusal names its exact cause, and a repair can end a recovery.
 extension RegistryNode {
-  package var logState: LogState {
-    if isRefusedClone { return .refused }
-    if base.local?.hasConflict == true { return .frozen }
-    if base.isRecovering { return .recovering }
-    if base.withholdsFirstNode { return .joining }
-    return isUnconfirmed ? .unconfirmed : .active
-  }
-
-  package func decision(for origin: LogState.Origin) -> LogState.Decision {
-    logState.decision(for: origin, hasWaited: hasWaitedForPeers)
-  }
-
-  /// Whether calls that write must be suspended. It costs nothing once the node's first seconds are over.
-  package var holdsCallers: Bool { !hasWaitedForPeers && decision(for: .caller) == .wait }
-
   /// Appends and applies operations as one atomic batch.
   ///
   /// - Returns: the new length of the node's log.
@@ -29,16 +14,16 @@ extension RegistryNode {
   package func append(_ operations: [FeatureGate.Admitted], as origin: LogState.Origin) throws -> UInt64 {
     if !operations.isEmpty { try requirePermission(for: origin) }
     // Entries of a member that its removal has not seen do not count, so the rest of a backlog must come first.
-    if operations.contains(where: { if case .removeWriter = $0.operation { true } else { false } }) {
-      try base.orderAll()
-    }
-    return try base.append(operations.map { try $0.operation.encoded() })
+    let removesMember = operations.contains { if case .removeWriter = $0.operation { true } else { false } }
+    if removesMember { try base.orderAll() }
+    let values = try operations.map { try $0.operation.encoded() }
+    return try logGate.appending(as: origin) { try base.append(values) }
   }
 
   /// Appends an entry without a value, whether or not a vote is due.
   package func appendVote(as origin: LogState.Origin) throws {
     try requirePermission(for: origin)
-    try base.appendAck()
+    _ = try logGate.appending(as: origin) { try base.appendAck() }
   }
 
   /// Why a node whose base is not writable refuses a change.
@@ -48,7 +33,7 @@ extension RegistryNode {
 
   private func requirePermission(for origin: LogState.Origin) throws {
     let state = logState
-    guard state.decision(for: origin, hasWaited: hasWaitedForPeers) == .append else {
+    guard logGate.decision(for: origin, in: state) == .append else {
       throw try state == .joining ? causeOfJoining() : AppendRefusal(state: state)
     }
     guard state == .recovering else { return }

@@ -22,59 +22,81 @@ struct LogEndCheck {
 
   init(_ node: RegistryNode) { self.node = node }
 
-  /// - Parameter peerState: nil in the `calls` stage, which only counts how long its callers have waited.
+  /// Counts how long callers have waited, and acts on what the peers say.
+  ///
+  /// - Parameter peerState: nil in the `calls` stage, which only counts.
   /// - Returns: what to tell the operator.
   mutating func review(_ peerState: (() -> ReplicationState)?, at now: UInt64) -> (text: String, event: String)? {
     guard node.isInNewPlace else {
-      (node.hasWaitedForPeers, nextDeadline) = (true, nil)
+      node.logGate.countedWaitIsOver = true
+      nextDeadline = nil
       return nil
     }
-    let (start, hadWaited) = (startTime ?? now, startTime != nil && node.hasWaitedForPeers)
-    (startTime, nextDeadline) = (start, now + Self.pollMilliseconds)
-    node.hasWaitedForPeers = now >= start + LogState.callerWaitMilliseconds
+    let start = startTime ?? now
+    startTime = start
+    nextDeadline = now + Self.pollMilliseconds
+    let isWaitOver = now >= start + LogState.callerWaitMilliseconds
+    let hasWaitJustEnded = isWaitOver && node.logGate.countedWaitIsOver != true
+    node.logGate.countedWaitIsOver = isWaitOver
     guard let peers = peerState?(), !node.store.isWrittenByOthers else { return nil }
-    // After a failure of the store, as on a full disk, the next review tries again.
-    let base = node.base
-    switch try? base.reading({ try finding(peers, now) }) {
-    case .confirmed: try? node.recordPlace()
-    case .longerAtMember:
-      if (try? node.recoverFromOlderDisk()) == true { return (RegistryNode.olderDiskNotice, "recovering") }
-    case .open where node.hasWaitedForPeers && !hadWaited && graceEnd == nil && node.logState == .unconfirmed:
-      return (
-        "No peer has confirmed the end of my log since a reboot or move. I take writes, and vote when one has",
-        "unconfirmed"
-      )
-    case .open, nil: break
+    do {
+      switch try node.base.reading({ try finding(peers, now) }) {
+      case .confirmed: try node.recordPlace()
+      case .longerAtMember:
+        if try node.recoverFromOlderDisk() { return (RegistryNode.olderDiskNotice, "recovering") }
+      case .open:
+        let hasHeardOfNobody = graceEnd == nil && node.logState == .unconfirmed
+        if hasWaitJustEnded, hasHeardOfNobody { return (Self.unconfirmedNotice, "unconfirmed") }
+      }
+    } catch {
+      // The store has failed, as on a full disk. The log stays unconfirmed, and the next review tries again.
     }
     return nil
   }
 
-  private enum Finding { case confirmed, longerAtMember, open }
+  private static let unconfirmedNotice =
+    "No peer has confirmed the end of my log since a reboot or move. I take writes, and vote when one has"
+
+  private enum Finding {
+    /// No peer that counts has more of the log.
+    case confirmed
+    /// A member has more of the log, so the disk is an older copy.
+    case longerAtMember
+    /// Too few peers have answered.
+    case open
+  }
 
   private mutating func finding(_ peers: ReplicationState, _ now: UInt64) throws -> Finding {
     guard node.isUnconfirmed else { return .confirmed }
-    let (base, length) = (node.base, node.base.local?.length ?? 0)
-    func isAmong(_ servers: [Fixed32], _ member: Fixed32) throws -> Bool {
-      try !servers.isEmpty && node.card(of: member).map { servers.contains($0.server) } == true
-    }
-    func otherMembers() throws -> [Fixed32] {
-      try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.map(\.key)
-    }
-    // Any peer can claim a length, so only a member's claim has a lasting effect.
-    guard peers.ownLog.allSatisfy({ $0.length <= length }) else {
-      return try otherMembers().contains { try isAmong(peers.longerOwnLogHolders, $0) } ? .longerAtMember : .open
+    let base = node.base
+    let length = base.local?.length ?? 0
+    if peers.ownLog.contains(where: { $0.length > length }) {
+      // Any peer can claim a length, so only a member's claim has a lasting effect.
+      let isClaimOfMember = try otherMembers().contains { try isServer(of: $0, among: peers.longerOwnLogHolders) }
+      return isClaimOfMember ? .longerAtMember : .open
     }
     let indexers = Set(base.activeIndexers + base.info.indexers.map(\.key)).filter { $0 != node.localKey }
     let witnesses = try indexers.isEmpty ? otherMembers() : Array(indexers)
-    if try witnesses.allSatisfy({ try isAmong(peers.ownLogHolders, $0) }) { return .confirmed }
+    if try witnesses.allSatisfy({ try isServer(of: $0, among: peers.ownLogHolders) }) { return .confirmed }
     // An only indexer must sign without any peer.
-    if indexers.isEmpty { return node.hasWaitedForPeers ? .confirmed : .open }
+    if indexers.isEmpty { return node.logGate.hasWaitedForPeers ? .confirmed : .open }
     let count = try indexers.reduce(0) { try $0 + node.store.get(key: $1, isReadOnly: true).length }
     blockCount = blockCount ?? count
-    // No peer holds a log that is empty, so opening it counts.
+    // No peer holds a log that is empty, so opening such a log counts as an answer.
     let hasAnswer = length == 0 ? !peers.ownLog.isEmpty : !peers.ownLogHolders.isEmpty
     // Growth of the logs counts as an answer, since other programs can also deliver blocks.
-    if hasAnswer || count != blockCount { graceEnd = graceEnd ?? now + Self.graceMilliseconds }
+    let haveLogsGrown = count != blockCount
+    if hasAnswer || haveLogsGrown { graceEnd = graceEnd ?? now + Self.graceMilliseconds }
     return now >= graceEnd ?? .max ? .confirmed : .open
+  }
+
+  /// Whether the server that a member's heartbeat names is one of `servers`.
+  private func isServer(of member: Fixed32, among servers: [Fixed32]) throws -> Bool {
+    guard !servers.isEmpty, let heartbeat = try node.card(of: member) else { return false }
+    return servers.contains(heartbeat.server)
+  }
+
+  private func otherMembers() throws -> [Fixed32] {
+    try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.map(\.key)
   }
 }

@@ -34,7 +34,6 @@ final class Voter {
 
   init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
     (self.node, delayMilliseconds) = (node, settings.writeDelayMilliseconds)
-    node.base.permitsVotes = { [weak node] in node?.decision(for: .vote) == .append }
     acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     lockstep = Lockstep(
       graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)

@@ -200,7 +200,7 @@ final class WaitQueue {
   private func fail(_ request: Request, with failure: RegistryFailure) -> Action {
     let asksForOutcome = RegistryMethod.waits(request.call.method)
     // If the caller asked another node, that would answer for the write that the clone's original has in the same log position.
-    if asksForOutcome, node.isRefusedClone { return .fail(.twoHistories) }
+    if asksForOutcome, node.logGate.isRefusedClone { return .fail(.twoHistories) }
     let isStored = asksForOutcome || request.call.state?.hasStored == true
     return .fail(isStored ? Wait.signature(isStored: true).failure : failure)
   }
