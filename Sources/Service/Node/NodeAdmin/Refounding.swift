@@ -31,11 +31,7 @@ package enum Refounding {
       without: others.union(node.base.activeIndexers).subtracting([node.localKey].compactMap(\.self))),
       node.base.activeIndexers != replacement.indexers
     {
-      try append(
-        [
-          .replaceIndexers(
-            replacement.indexers, systemKey: replacement.system.key, systemLength: replacement.system.length)
-        ], node)
+      try append([replacement.operation], node)
     }
     try append(others.sorted(by: <).map { .removeWriter($0.bytes) }, node)
     // This entry names the new core, and so is the link to it.

@@ -28,6 +28,8 @@ final class NodeProcess {
   /// The calls that have arrived in this step.
   private var asked: [RequestScheduler.Request] = []
   private var answers: [() -> Void] = []
+  /// Simulated steps are short, so a far smaller backlog than at a server goes to the worker.
+  private lazy var applier = BackgroundApplier(driver, limit: 16) { [unowned self] in startWorker($0) }
 
   init(_ owner: SimulatedNode) throws {
     self.owner = owner
@@ -147,6 +149,7 @@ final class NodeProcess {
     replicator.readCompleted()
     assembly.step { driver.received(at: now) }
     if !asked.isEmpty { calls.answer(exchange(&asked, with: [])) }
+    applier.startPendingWork()
     let answers = answers
     self.answers.removeAll()
     guard !answers.isEmpty else { return }
@@ -155,6 +158,27 @@ final class NodeProcess {
       guard owner.incarnation == incarnation else { return }
       for answer in answers { answer() }
     }
+  }
+
+  /// Does long work a moment later, on a second connection to the disk. The node goes on answering meanwhile.
+  private func startWorker(_ work: LongWork) {
+    let (owner, incarnation) = (owner, owner.incarnation)
+    owner.world.scheduler.after(20_000) {
+      guard owner.incarnation == incarnation else { return }
+      owner.post("has its worker apply a backlog") { try $0.runWorker(work) }
+    }
+  }
+
+  private func runWorker(_ work: LongWork) throws {
+    let result = BackgroundApplier.perform(work) {
+      let store = try Corestore(storage: owner.disk.storage, secrets: owner.secrets)
+      let worker = try RegistryNode(store, bootstrap: nil, founding: nil, programs: owner.program, applier: .stage)
+      worker.run = node.run
+      return worker
+    }
+    if result != nil { owner.world.faults.count("background") }
+    applier.finish(with: result)
+    assembly.step { driver.advance(at: now) }
   }
 
   // MARK: Connections
@@ -212,6 +236,9 @@ final class NodeProcess {
   }
 
   // MARK: Inspection
+
+  /// Whether the node hears the heartbeats of a writer.
+  func isUp(_ writer: Fixed32) -> Bool { driver.cards.presence(of: writer, now: now) == .up }
 
   /// The tree hash of a view's first blocks, including the unsigned tip. Nil when the node started from a state of
   /// other nodes and lacks part of the tree.

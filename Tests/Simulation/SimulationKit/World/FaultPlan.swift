@@ -248,8 +248,9 @@ final class FaultPlan {
     node.stop(isPowerCut: true)
     node.isLost = true
     world.note("\(node.name) is lost")
-    try world.members.remove(key)
-    try join()
+    let successor = try world.addNode()
+    world.note("\(successor.name) is to take its place")
+    if let new = successor.localKey { try world.members.replace(key, by: new) } else { try world.members.remove(key) }
     return true
   }
 

@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import NodeAdmin
 import Registry
 import RegistryNode
 import TestSupport
@@ -15,6 +16,12 @@ final class Operator {
   private(set) var removed: Set<Fixed32> = []
   /// Lost indexers whose votes are needed for a majority, and the node that must replace them.
   private var lostQuorum: (lost: Set<Fixed32>, node: SimulatedNode)?
+  /// The new node for each lost indexer, and how often `rotate` was tried for it.
+  private var successors: [Fixed32: Fixed32] = [:]
+  private var rotationCounts: [Fixed32: Int] = [:]
+
+  /// After so many attempts at `rotate`, the operator removes the lost indexer and adds its successor in two steps.
+  private static let mostRotations = 4
 
   init(_ world: World, _ generator: SeededGenerator) {
     self.world = world
@@ -59,6 +66,13 @@ final class Operator {
     try wish(key, isMember: false)
   }
 
+  /// Gives the place of a lost indexer to a new node.
+  func replace(_ lost: Fixed32, by successor: Fixed32) throws {
+    successors[lost] = successor
+    try remove(lost)
+    try add(successor)
+  }
+
   /// Lets a node replace indexers that are lost, or that seem lost to the operator.
   func goOn(without gone: [SimulatedNode], at node: SimulatedNode) throws {
     removed.formUnion(gone.filter(\.isLost).compactMap(\.localKey))
@@ -74,16 +88,44 @@ final class Operator {
       lostQuorum = nil
       return
     }
-    node.post("continues alone") { process in
-      let base = process.node.base
-      guard base.isWritable, base.info.indexers.contains(where: { lost.contains($0.key) }),
-        let replacement = try? process.node.replacement(without: lost)
-      else { return }
-      // This may fail because the disk is full or blocks are missing; the next call tries again.
-      _ = try? base.append(replacement.encoded())
-      process.driver.committed(at: process.now)
+    node.post("is asked to recover the quorum") { [unowned self] process in
+      guard process.node.base.isWritable else { return }
+      run("recover-quorum", at: process) { member in
+        // The lost indexers may only be cut off, and be heard of again. The operator insists, as with `--force`.
+        try QuorumRecovery(at: member, without: lost, isUp: process.isUp).carryOut(claimedLength: 0, isForced: true)
+      }
     }
     world.scheduler.after(UInt64.random(in: 5_000_000..<15_000_000, using: &generator)) { [self] in try replace() }
+  }
+
+  /// Runs `registry-admin rotate` without `--force`: the plan is appended only if nothing speaks against it.
+  private func rotate(_ lost: Fixed32, to successor: Fixed32, at node: SimulatedNode) {
+    node.post("is asked to rotate \(lost.short) to \(successor.short)") { [unowned self] process in
+      run("rotate", at: process) { member in
+        guard try member.presentMember(lost) != nil, try member.presentMember(successor) == nil else { return false }
+        let nodes = process.driver.nodes(at: process.now)
+        var check = MemberCheck(member) { key in nodes.first { $0.key == key } }
+        check.isSilent = { process.driver.cards.presence(of: $0, now: process.now) == .silent }
+        let plan = try check.replacement(
+          of: [lost], by: successor, isPlain: false, isUp: process.isUp, isInUse: process.isUp)
+        guard plan.objections.isEmpty else { return false }
+        try WriteBatch.commit(plan.operations, at: member, gate: FeatureGate(member, except: [lost]))
+        return true
+      }
+    }
+  }
+
+  /// Runs a command in one transaction on a node's store, as `registry-admin` does. The operator repeats a command that fails.
+  ///
+  /// - Parameter body: returns whether it has appended anything.
+  private func run(_ command: String, at process: NodeProcess, _ body: (RegistryNode) throws -> Bool) {
+    do {
+      if try process.store.write({ try body(process.node) }) { world.faults.count(command) }
+    } catch {
+      world.note("\(command) fails at \(process.owner.name): \(error)")
+    }
+    // The command has shared the node's memory, which may hold what its transaction has undone.
+    process.driver.advance(at: process.now)
   }
 
   private func wish(_ key: Fixed32, isMember: Bool) throws {
@@ -118,6 +160,9 @@ final class Operator {
         wishes.removeFirst()
       } else if wish.isMember {
         if !base.info.pendingIndexers.contains(wish.key) { world.load.addWriter(wish.key, at: node) }
+      } else if let successor = successors[wish.key], rotationCounts[wish.key, default: 0] < Self.mostRotations {
+        rotationCounts[wish.key, default: 0] += 1
+        rotate(wish.key, to: successor, at: node)
       } else {
         world.load.removeWriter(wish.key, at: node)
       }

@@ -57,6 +57,7 @@ package final class NodeHost: @unchecked Sendable {
   private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
   private var backgroundApplier: BackgroundApplier?
+  private var applierThread: ApplierThread?
   /// Whether a program of the `order` stage applies the log entries, which a worker cannot ask.
   private let hasApplication: Bool
   private var scrubber: LogScrubber?
@@ -151,10 +152,12 @@ package final class NodeHost: @unchecked Sendable {
     calls.runStep = { [unowned self] in tick($0) }
     calls.writeAhead { loop.execute($0) }
     if stage == nil || stage == .order && !hasApplication {
-      backgroundApplier = BackgroundApplier(driver, directory: directory, programs: programs, on: loop) {
-        [unowned self] in
+      let thread = ApplierThread(directory: directory, programs: programs, on: loop) { [unowned self] result in
+        backgroundApplier?.finish(with: result)
         tick { driver.advance(at: loop.now) }
       }
+      applierThread = thread
+      backgroundApplier = BackgroundApplier(driver, startWorker: thread.start)
     }
     service.describe = { [unowned self] in
       let status = try status()
@@ -208,7 +211,7 @@ package final class NodeHost: @unchecked Sendable {
     jobs.take()?.save(at: TransportLoop.now)
     index.stop()
     conflicts?.stop()
-    backgroundApplier?.stop()
+    applierThread.take()?.stop()
     calls.close()
     driver.copies?.stop(at: TransportLoop.now)
   }

@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import JSON
+import NodeAdmin
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -14,23 +15,24 @@ extension RecoverQuorumCommand {
     if options.json {
       func list(_ keys: [Fixed32]) -> JSON { .array(keys.map { .string(options.text($0)) }) }
       try output.line([
-        "operation": "recover-quorum", "lost": list(plan.lost), "indexers": list(plan.replacement?.indexers ?? []),
+        "operation": "recover-quorum", "lost": list(plan.recovery.lost),
+        "indexers": list(plan.recovery.replacement?.indexers ?? []),
         "appended": .bool(result != nil), "final": result.map { .bool($0.verdict.isFinal) } ?? .null,
-        "dryRun": .bool(isDryRun), "safe": .bool(plan.refusal == nil),
+        "dryRun": .bool(isDryRun), "safe": .bool(plan.recovery.objection == nil),
         "oldViewKey": .string(options.text(plan.viewKey)),
         "viewKey": result.map { .string(options.text($0.viewKey)) } ?? .null,
-        "quorum": .array(plan.stages.map { $0.object(options) }),
+        "quorum": .array(plan.recovery.stages.map { $0.object(options) }),
       ])
       return try output.flush()
     }
     let names = plan.evidence.nodes.shortNames(options)
-    let lost = plan.lost.map { text($0, plan) }.joined(separator: ", ")
-    guard let replacement = plan.replacement else {
+    let lost = plan.recovery.lost.map { text($0, plan) }.joined(separator: ", ")
+    guard let replacement = plan.recovery.replacement else {
       try output.line("The \(plan.noun) already decides without \(lost).", naming: names)
       try output.flush()
       return try hintAtRemoval(plan)
     }
-    try Quorum.write(plan.stages, plan.evidence, options, to: output)
+    try Quorum.write(plan.recovery.stages, plan.evidence, options, to: output)
     if let result {
       try output.line("The \(plan.noun) continues without \(lost).", naming: names)
       if !result.verdict.isFinal {
@@ -50,17 +52,18 @@ extension RecoverQuorumCommand {
       Messages.hint(
         "add nodes with \(here: "registry-admin add-writer NEW"), so that the \(plan.noun) can lose one again")
     }
-    if plan.outdated.isEmpty {
+    if plan.recovery.outdated.isEmpty {
       let decider =
         replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
-      let (returning, them) = plan.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
+      let (returning, them) =
+        plan.recovery.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
       Messages.hint(
         "if \(returning) back, you need do nothing: the \(plan.noun) takes in what was written there, and `add-writer` makes "
           + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then \(decider) decides alone"))
     } else {
       Messages.hint(
         "nodes that do not know this operation stop if they come back; before you remove any, run "
-          + "`registry-admin confirm\(try storeOption()) \(plan.outdated.map { options.text($0) }.joined(separator: " "))`"
+          + "`registry-admin confirm\(try storeOption()) \(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
       )
     }
     try hintAtRemoval(plan)
@@ -72,7 +75,7 @@ extension RecoverQuorumCommand {
 
   private func hintAtRemoval(_ plan: Plan) throws {
     // By key, since a successor often takes the name.
-    for key in plan.lost where !plan.removed.contains(key) {
+    for key in plan.recovery.lost where !plan.removed.contains(key) {
       Messages.hint(
         "\(plan.evidence.nodes.name(key) ?? "a lost node") is still a member; if it is gone for good, run "
           + "`registry-admin remove-writer\(try storeOption()) \(options.text(key))`")
@@ -87,7 +90,7 @@ extension RecoverQuorumCommand {
       "kept",
       "\(entries) of this node"
         + (open == 0 ? "" : "; the order of the newest \(counted(open, "change")) may still change"))
-    for key in plan.lost {
+    for key in plan.recovery.lost {
       let length = plan.status.writers.first { $0.key == key }?.length ?? 0
       let who = output.isBrief ? names[key] : text(key, plan)
       table.add(

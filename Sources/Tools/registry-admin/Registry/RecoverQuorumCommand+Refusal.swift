@@ -1,0 +1,68 @@
+import CompactEncoding
+import NodeAdmin
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+/// Why a registry should not, or cannot, continue without the named indexers, and what to do instead.
+extension RecoverQuorumCommand {
+  func refusal(_ plan: Plan, for objection: QuorumRecovery.Objection) -> ToolError {
+    func names(_ keys: [Fixed32]) -> String { keys.map { text($0, plan) }.joined(separator: ", ") }
+    switch objection {
+    case .hasMajority(let before):
+      return ToolError(
+        .refused,
+        "\(before.up.count) of \(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up "
+          + "and can decide: \(names(before.up))",
+        hints: [
+          "\(here: "registry-admin rotate LOST NEW") replaces a lost one with their votes",
+          "--force continues without the ones you named anyway",
+        ])
+    case .unmeasured:
+      return ToolError(
+        .refused, "cannot tell which nodes are up: no node runs on this store",
+        hints: ["start this node first: it will hear of the others", "--force skips this check"])
+    case .notLost(let up):
+      return ToolError(
+        .refused, "\(names(up)) \(up.count == 1 ? "is" : "are") up, not lost",
+        hints: [
+          "leave \(up.count == 1 ? "it" : "them") out",
+          "--force continues without \(up.count == 1 ? "it" : "them") anyway",
+        ])
+    case .tooFewRemain(let after):
+      return ToolError(
+        .refused,
+        "\(after.needed) of the \(after.indexers.count) remaining indexers would have to vote, but these may be down: "
+          + names(after.down),
+        hints: ["start them, or name them as well if they are permanently lost", "--force continues anyway"])
+    }
+  }
+
+  func refusal(at node: RegistryNode, _ nodes: KnownNodes, for obstacle: QuorumRecovery.Obstacle) throws -> ToolError {
+    switch obstacle {
+    case .notAnIndexer(let key):
+      ToolError(
+        .refused, "\(nodes.beside(options.text(key))) is not an indexer, so nothing waits for it",
+        hint: try node.isPlainWriter(key)
+          ? "leave it out: it has no vote, and \(here: "registry-admin remove-writer") removes it afterwards"
+          : "\(here: "registry-admin status") lists the indexers")
+    case .lacksViews:
+      ToolError(
+        .temporary, "this node lacks blocks of the views from which the others would continue",
+        hint: "start the node and let its peers connect, or run this on another remaining node")
+    case .witness(let key):
+      ToolError(
+        .temporary, "\(nodes.beside(options.text(key))) may have more of this node's log",
+        hint: "start both nodes, and run this again when this one can write; if that member is lost, name it too")
+    case .peerHasMoreOfLog:
+      ToolError(.temporary, "a peer has more of this node's log", hint: "run this again when the node has fetched it")
+    case .logEndMissing:
+      ToolError(
+        .refused, "the end of this node's log is missing: entries of other members refer to it",
+        hint: "run this at another remaining node, or make a backup here and run `registry-admin restore --new-cluster`"
+      )
+    }
+  }
+
+  func text(_ key: Fixed32, _ plan: Plan) -> String { plan.evidence.nodes.beside(options.text(key)) }
+}
