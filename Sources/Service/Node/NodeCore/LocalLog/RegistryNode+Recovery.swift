@@ -18,16 +18,16 @@ extension RegistryNode {
   /// Stores the current length of the node's log, so that the node notices when an older database replaces this one.
   /// Call this now and then while the node writes.
   public func noteLength() {
-    guard !base.isRecovering, let log = ownLog else { return }
+    // If the log cannot be opened now, the next call stores its length.
+    guard !base.isRecovering, let log = try? ownLog() else { return }
     store.noteLength(of: log)
   }
 
   /// If the node's log was longer before, asks peers to confirm where it ends.
   func noticeOlderDatabase() throws {
-    guard !store.isReadOnly, !base.isRecovering, let log = ownLog, store.hasLostEnd(of: log),
-      try hasOtherWriters()
-    else { return }
-    try base.beginRecovery()
+    guard !store.isReadOnly, !base.isRecovering, let log = try ownLog() else { return }
+    // Without other writers, nobody has the lost end, and nobody can see a second history.
+    if store.hasLostEnd(of: log), try hasOtherWriters() { try base.beginRecovery() }
   }
 
   /// Begins a recovery because a member has more of the node's log. The drives of such a disk may be stale, too.
@@ -46,7 +46,8 @@ extension RegistryNode {
   package var mayEndRecovery: Bool { !isMistakenForFounder && !isUnprovenFounder }
 
   /// The node's log; nil in a node that only reads.
-  private var ownLog: Hypercore? {
-    try? store.namespace(Self.namespace).get(name: "local", create: false, isReadOnly: true)
+  private func ownLog() throws -> Hypercore? {
+    let logs = store.namespace(Self.namespace)
+    return try logs.has(name: "local") ? logs.get(name: "local", create: false, isReadOnly: true) : nil
   }
 }
