@@ -68,17 +68,21 @@ public struct AckTimer: Sendable {
   private var state = State.stopped
   /// When the current series of postponements began.
   private var start: UInt64?
+  /// How long incoming blocks may postpone a check, drawn once.
   private let limit: UInt64
+  /// When the local writer last answered.
   private var answerTime: UInt64?
   /// Whether the current check is for an answer that is known to be missing.
   private var looksForOwn = false
-  /// The local writer could not give a missing answer and does not try again before this time. Kept apart from
+  /// When the local writer may try again, after it could not give a missing answer. The time is kept apart from
   /// `need`, which may change with every block that arrives meanwhile.
   private var restUntil: UInt64 = 0
 
   private enum State: Sendable {
     case stopped
-    case waiting(until: UInt64, isAsap: Bool)
+    /// The next check is scheduled. Incoming blocks cannot postpone an urgent one.
+    case waiting(until: UInt64, isUrgent: Bool)
+    /// The base was brought up to date, and the answer is scheduled.
     case answering(at: UInt64)
   }
 
@@ -130,7 +134,7 @@ public struct AckTimer: Sendable {
 
   /// Postpones the check because blocks of other writers arrived.
   public mutating func bump(now: UInt64, using generator: inout some RandomNumberGenerator) {
-    guard case .waiting(_, isAsap: false) = state else { return }
+    guard case .waiting(_, isUrgent: false) = state else { return }
     if let start, now > start, now - start > limit { return }
     schedule(now, &generator)
   }
@@ -149,15 +153,16 @@ public struct AckTimer: Sendable {
     } else {
       ticks += 1
     }
-    guard tickLimit > 0, ticks >= tickLimit, !isBehind, case .waiting(_, isAsap: false) = state else { return }
-    state = .waiting(until: now + jitter(&generator), isAsap: true)
+    let isOverdue = tickLimit > 0 && ticks >= tickLimit
+    guard isOverdue, !isBehind, case .waiting(_, isUrgent: false) = state else { return }
+    state = .waiting(until: now + jitter(&generator), isUrgent: true)
   }
 
   /// Tells the timer what a check would find, and reschedules if that changed.
   public mutating func setNeed(_ new: Need, now: UInt64, using generator: inout some RandomNumberGenerator) {
     guard new != need else { return }
     need = new
-    guard case .waiting(_, isAsap: false) = state else { return }
+    guard case .waiting(_, isUrgent: false) = state else { return }
     schedule(now, &generator)
   }
 
@@ -172,12 +177,13 @@ public struct AckTimer: Sendable {
   /// - Parameter hasProgress: whether more is indexed than at the previous answer.
   public mutating func answered(hasProgress: Bool, now: UInt64) {
     answerTime = now
-    fruitless = hasProgress ? fruitless / 2 : min(fruitless + 1, Self.patience + 12)
+    fruitless = hasProgress ? fruitless / 2 : min(fruitless + 1, Self.patience + Self.mostDoublings)
   }
 
   /// Returns to the interval of the settings.
   mutating func forgetFruitless(now: UInt64, using generator: inout some RandomNumberGenerator) {
-    (fruitless, restUntil) = (0, 0)
+    fruitless = 0
+    restUntil = 0
     if isRunning { schedule(now, &generator) }
   }
 
@@ -186,6 +192,7 @@ public struct AckTimer: Sendable {
 
   /// Answers in a row that may get nothing indexed before the interval grows: a value takes two rounds.
   private static let patience = 3
+  private static let mostDoublings = 12
 
   /// The base delay, including its growth after fruitless answers.
   var intervalMilliseconds: UInt64 {
@@ -217,12 +224,12 @@ public struct AckTimer: Sendable {
     setTickLimit(indexers, &generator)
     guard isRunning else { return }
     start = nil
-    var isOwn = false
-    if case .own = need { isOwn = true }
-    if !isAnswered, isOwn || looksForOwn { restUntil = now + Self.random(intervalMilliseconds, &generator) }
+    let isOwn = if case .own = need { true } else { false }
+    let hasMissedAnswer = !isAnswered && (isOwn || looksForOwn)
+    if hasMissedAnswer { restUntil = now + Self.random(intervalMilliseconds, &generator) }
     if !isAnswered, isOwn {
       start = now
-      state = .waiting(until: restUntil, isAsap: false)
+      state = .waiting(until: restUntil, isUrgent: false)
     } else {
       schedule(now, &generator)
     }
@@ -230,7 +237,7 @@ public struct AckTimer: Sendable {
 
   /// Replaces an urgent check by a normal one.
   private mutating func relax(_ now: UInt64, _ generator: inout some RandomNumberGenerator) {
-    guard case .waiting(_, isAsap: true) = state else { return }
+    guard case .waiting(_, isUrgent: true) = state else { return }
     schedule(now, &generator)
   }
 
@@ -248,9 +255,10 @@ public struct AckTimer: Sendable {
       case .others: Self.random(intervalMilliseconds, &generator)
       case .none: Self.random(max(intervalMilliseconds, Self.restMilliseconds), &generator)
       }
-    state = .waiting(until: now + delay, isAsap: false)
+    state = .waiting(until: now + delay, isUrgent: false)
   }
 
+  /// The delay of an answer that is known to be missing: the slot of its turn, unless the last attempt was too recent.
   private func delay(turn: Int, _ now: UInt64, _ generator: inout some RandomNumberGenerator) -> UInt64 {
     let half = max(intervalMilliseconds / 2, 1)
     let slot = turn == 0 ? 0 : UInt64(turn) * half + .random(in: 0..<half, using: &generator)

@@ -17,6 +17,7 @@ public final class Acknowledger {
   /// The timer that schedules the checks.
   public private(set) var timer: AckTimer
   private var generator: AnyGenerator
+  /// The base's count of changes, the length of the local log, and the number of indexers, as last observed.
   private var seenChanges: UInt64
   private var seenLength: UInt64
   private var seenIndexers: Int
@@ -75,7 +76,8 @@ public final class Acknowledger {
   @discardableResult
   public func update(now: UInt64) throws -> Bool {
     observe(now)
-    guard base.isPendingIndexer || base.owesLinkToNewCore, base.needsAck() else { return false }
+    let cannotWait = base.isPendingIndexer || base.owesLinkToNewCore
+    guard cannotWait, base.needsAck() else { return false }
     let isAppended = try base.acknowledge()
     observe(now)
     return isAppended
@@ -103,6 +105,7 @@ public final class Acknowledger {
     return isAppended || isAnswered
   }
 
+  /// Votes if the rules ask for it, or if too many checks in a row have found values open and no vote missing.
   private func answer(_ now: UInt64) throws -> Bool {
     if try base.acknowledge() {
       silence.checkCount = 0
@@ -119,12 +122,14 @@ public final class Acknowledger {
     return try base.acknowledge(isStalled: true)
   }
 
+  /// Tells the timer what has changed in the base, and what a check would find.
   private func observe(_ now: UInt64) {
     guard base.isIndexer || base.isPendingIndexer else {
       timer.stop()
       return
     }
-    let (changes, length) = (base.changeCount, base.local?.length ?? 0)
+    let changes = base.changeCount
+    let length = base.local?.length ?? 0
     let indexers = base.activeIndexerCount
     timer.start(
       now: now, indexers: indexers, unindexed: base.length - min(base.indexedLength, base.length), using: &generator)
@@ -134,16 +139,21 @@ public final class Acknowledger {
       timer.advanced(
         isAppended: length != seenLength, isBehind: base.isIndexerBehind, now: now, using: &generator)
     }
-    (seenChanges, seenLength, seenIndexers) = (changes, length, indexers)
-    var need: AckTimer.Need = base.hasOpenValues ? .others : .none
-    if base.needsPromptAck() {
-      need = .own(turn: base.answerTurn)
-    } else if base.owesSignatures {
-      // Nobody here waits for these signatures, and the next value or vote may take them along.
-      need = .own(turn: base.answerTurn + 4)
-    }
+    seenChanges = changes
+    seenLength = length
+    seenIndexers = indexers
     timer.setNeed(need, now: now, using: &generator)
   }
+
+  private var need: AckTimer.Need {
+    if base.needsPromptAck() { return .own(turn: base.answerTurn) }
+    if base.owesSignatures { return .own(turn: base.answerTurn + Self.lateTurnCount) }
+    return base.hasOpenValues ? .others : .none
+  }
+
+  /// How many turns an entry waits that would only carry signatures which the connected nodes have heard already. The next
+  /// value or vote may take those signatures along.
+  private static let lateTurnCount = 4
 }
 
 /// Wraps an existential generator, so that it can be passed to generic functions.

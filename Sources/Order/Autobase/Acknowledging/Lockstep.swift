@@ -40,104 +40,153 @@ package struct Lockstep {
 
   /// How long the turns outlast the open values of several indexers. Beginning again would take the grace and several rounds.
   private static let lingerMilliseconds: UInt64 = 80
+  /// How many turns in a row may lead nowhere before each further one is delayed.
+  private static let promptTurnCount: UInt64 = 8
 
-  private let (grace, patience): (UInt64, UInt64)
+  private let graceMilliseconds: UInt64
+  private let patienceMilliseconds: UInt64
   /// Until when the turns go on, because several indexers have had open values during them.
   private var contentionEnd: UInt64 = 0
+  /// The clocks of the last update.
   private var last: IndexerClocks?
-  /// Since when each indexer that takes part has written nothing although values were open.
+  /// For each indexer that takes part: since when it has written nothing although values were open.
   private var quietTimes: [Fixed32: UInt64] = [:]
   /// When something last became final, or values became open.
   private var progressTime: UInt64 = 0
-  /// The local writer's turns since then, and when the last one ended.
-  private var taken: (count: UInt64, time: UInt64) = (0, 0)
+  /// How many turns the local writer has taken since ``progressTime``.
+  private var takenCount: UInt64 = 0
+  /// When the local writer last took a turn.
+  private var takenTime: UInt64 = 0
   private var slow: SlowIndexers
 
   /// - Parameters:
   ///   - graceMilliseconds: how long ordinary votes get to make something final.
-  ///   - patienceMilliseconds: how long to wait for an indexer. It takes part again with its next entry.
+  ///   - patienceMilliseconds: how long to wait for an indexer. That indexer takes part again with its next entry.
   package init(graceMilliseconds: UInt64, patienceMilliseconds: UInt64) {
-    (grace, patience) = (graceMilliseconds, patienceMilliseconds)
+    self.graceMilliseconds = graceMilliseconds
+    self.patienceMilliseconds = patienceMilliseconds
     slow = SlowIndexers(patienceMilliseconds: patienceMilliseconds)
   }
 
   /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
-  package var voteTime: UInt64 { taken.time + max(taken.count, 8) - 8 }
+  package var voteTime: UInt64 { takenTime + max(takenCount, Self.promptTurnCount) - Self.promptTurnCount }
 
   /// Decides whose turn it is. Call it after each change of the graph.
   ///
-  /// - Parameter clocks: nil while the local writer cannot vote.
+  /// - Parameters:
+  ///   - clocks: nil while the local writer cannot vote.
+  ///   - takesTurns: whether an indexer knows this protocol, and has not been told to keep out of it.
   package mutating func update(_ clocks: IndexerClocks?, now: UInt64, takesTurns: (Fixed32) -> Bool) {
     let before = turn
     defer {
       assert(followed == nil || turn == .own || turn == .others, "Outside the turns, all logs are ordered")
       assert(nextDeadline ?? .max > now, "A deadline that has passed would wake the node without end")
     }
-    (turn, followed, nextDeadline) = (.free, nil, nil)
-    guard let new = clocks, grace > 0, patience > 0 else { return }
-    trackProgress(new, wasOwn: before == .own, now: now)
-    guard new.hasOpenValues else { return }
-    // While several indexers have values, the next ones would cross again.
-    let isContended =
-      (before == .own || before == .others || now < contentionEnd)
-      && new.indexers.count { $0.oldestOpenValue != nil } >= 2
+    turn = .free
+    followed = nil
+    nextDeadline = nil
+    let isEnabled = graceMilliseconds > 0 && patienceMilliseconds > 0
+    guard let clocks, isEnabled else { return }
+    trackProgress(clocks, wasOwn: before == .own, now: now)
+    guard clocks.hasOpenValues else { return }
+
+    // While several indexers have open values, their next values would cross again, so the turns go on.
+    let wasTakingTurns = before == .own || before == .others || now < contentionEnd
+    let isContended = wasTakingTurns && clocks.indexers.count { $0.oldestOpenValue != nil } >= 2
     if isContended { contentionEnd = now + Self.lingerMilliseconds }
-    let continues = isContended || now < contentionEnd
-    guard continues || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
-    quietTimes = quietTimes.filter { now < $0.value + patience }
-    nextDeadline = quietTimes.values.min().map { $0 + patience }
+    let continues = now < contentionEnd
+    let graceEnd = progressTime + graceMilliseconds
+    guard continues || now >= graceEnd else {
+      nextDeadline = graceEnd
+      return
+    }
+
+    quietTimes = quietTimes.filter { now < $0.value + patienceMilliseconds }
+    nextDeadline = quietTimes.values.min().map { $0 + patienceMilliseconds }
     if continues, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
-    let (all, own) = (new.indexers, new.own)
+    chooseTurn(clocks, continues: continues, now: now, takesTurns: takesTurns)
+  }
+
+  /// Finds the indexers that take turns, and sets ``turn`` and ``followed``. All numbers are places in the list of indexers.
+  private mutating func chooseTurn(
+    _ clocks: IndexerClocks, continues: Bool, now: UInt64, takesTurns: (Fixed32) -> Bool
+  ) {
+    let all = clocks.indexers
+    let own = clocks.own
+    func isMajority(_ count: Int) -> Bool { count > all.count / 2 }
     let present = all.indices.filter { $0 == own || quietTimes[all[$0].key] != nil }
     var nonParticipants = all.indices.filter { $0 != own && !takesTurns(all[$0].key) }
     let withSlow = nonParticipants + all.indices.filter { slow.contains(all[$0].key, now: now) }
-    if present.count(where: { !withSlow.contains($0) }) > all.count / 2 { nonParticipants = withSlow }
+    let canSpareSlow = isMajority(present.count { !withSlow.contains($0) })
+    if canSpareSlow { nonParticipants = withSlow }
     let participants = present.filter { !nonParticipants.contains($0) }
-    guard participants.count > all.count / 2 else {
-      // Several non-participants may be machines that have not heard of each other yet, and must come to the same leader.
+
+    guard isMajority(participants.count) else {
+      // A single non-participant leads. Several may be nodes that have not heard of each other yet, and all nodes must come
+      // to the same leader, so the order of the list decides then.
       let ordered = nonParticipants.count == 1 ? present.filter(nonParticipants.contains) + participants : present
-      return turn = Self.turn(new, among: ordered, continues: continues)
+      turn = Self.turn(clocks, among: ordered, continues: continues)
+      return
     }
-    turn = Self.turn(new, among: participants, continues: continues)
-    guard turn == .own || turn == .others, !nonParticipants.isEmpty,
-      own != participants[0] || nonParticipants.contains(where: { all[own].seen[$0] > all[$0].finalLength })
-    else { return }
-    followed = Set(all.indices.filter { !nonParticipants.contains($0) }.map { all[$0].key })
+    turn = Self.turn(clocks, among: participants, continues: continues)
+    let isTakingTurns = turn == .own || turn == .others
+    guard isTakingTurns, !nonParticipants.isEmpty else { return }
+    let isLeader = own == participants[0]
+    let linksOpenNonParticipant = nonParticipants.contains { all[own].seen[$0] > all[$0].finalLength }
+    let mayOrderAll = isLeader && !linksOpenNonParticipant
+    if !mayOrderAll { followed = Set(all.indices.filter { !nonParticipants.contains($0) }.map { all[$0].key }) }
   }
 
+  /// Compares the clocks with the last ones, to learn what has become final and which indexers have appended.
   private mutating func trackProgress(_ new: IndexerClocks, wasOwn: Bool, now: UInt64) {
     let old = exchange(&last, with: new)
-    var hasProgress = old?.hasOpenValues != true
-    if hasProgress { quietTimes = quietTimes.mapValues { _ in now } }
+    // While no value was open, no indexer had a reason to write, so that time counts against none.
+    let wasIdle = old?.hasOpenValues != true
+    if wasIdle { quietTimes = quietTimes.mapValues { _ in now } }
+    var hasProgress = wasIdle
     var grown: [IndexerClocks.Indexer] = []
     for (place, indexer) in new.indexers.enumerated() {
       guard let before = old?.indexers.first(where: { $0.key == indexer.key }) else { continue }
       if indexer.finalLength != before.finalLength { hasProgress = true }
       guard indexer.length > before.length else { continue }
-      if place == new.own {
-        slow.noteOwnAppend(length: indexer.length, now: now)
-        if wasOwn { taken = (taken.count + 1, now) }
-      } else {
+      guard place == new.own else {
         grown.append(indexer)
+        continue
+      }
+      slow.noteOwnAppend(length: indexer.length, now: now)
+      if wasOwn {
+        takenCount += 1
+        takenTime = now
       }
     }
-    if hasProgress { (progressTime, taken.count) = (now, 0) }
+    if hasProgress {
+      progressTime = now
+      takenCount = 0
+    }
     for indexer in grown {
       quietTimes[indexer.key] = now
       slow.judge(indexer.key, seen: indexer.seen[new.own], progressTime: progressTime, now: now)
     }
   }
 
+  /// The local writer's turn among the indexers at the places `present`, of which the first one leads.
+  ///
+  /// - Parameter continues: whether to take turns even if no value is stuck.
   private static func turn(_ clocks: IndexerClocks, among present: [Int], continues: Bool) -> Turn {
-    let (all, own) = (clocks.indexers, clocks.own)
+    let all = clocks.indexers
+    let own = clocks.own
     assert(present.contains(own), "The local writer is always among those that take turns")
     let values = all.indices.compactMap { place in all[place].oldestOpenValue.map { (place: place, length: $0) } }
+    // A value is stuck if it is still open although all present indexers have seen it.
     let isStuck = values.contains { value in present.allSatisfy { all[$0].seen[value.place] >= value.length } }
-    guard isStuck || continues, present.count > all.count / 2 else {
-      return values.contains { all[own].seen[$0.place] < $0.length } ? .owed : .free
+    let hasMajority = present.count > all.count / 2
+    guard isStuck || continues, hasMajority else {
+      let hasUnseenValue = values.contains { all[own].seen[$0.place] < $0.length }
+      return hasUnseenValue ? .owed : .free
     }
-    func waitsForLeader(_ place: Int) -> Bool { all[present[0]].seen[place] < all[place].length }
-    let mayAppend = own == present[0] ? present.dropFirst().allSatisfy(waitsForLeader) : !waitsForLeader(own)
+    let leader = present[0]
+    func waitsForLeader(_ place: Int) -> Bool { all[leader].seen[place] < all[place].length }
+    let mayAppend = own == leader ? present.dropFirst().allSatisfy(waitsForLeader) : !waitsForLeader(own)
     return mayAppend ? .own : .others
   }
 }

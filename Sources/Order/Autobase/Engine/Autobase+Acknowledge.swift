@@ -18,13 +18,19 @@ extension Autobase {
     if isPendingIndexer { return isWritable && !withholdsFirstNode }
     if owesLinkToNewCore { return isWritable }
     guard isIndexer, !holdsBack else { return false }
-    if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
-    let isPending = isChanging || isStalled && openValueCount > 0
+    let mustWithdrawSignatures = signatures.isLoggedWrong || (abstains && signatures.signedLength > 0)
+    if mustWithdrawSignatures || isSignatureAwaited { return true }
+    let countsEveryEntry = isChanging || (isStalled && hasOpenValues)
+    return linearizer.shouldAcknowledge(ownLog.key, isPending: countsEveryEntry)
+  }
+
+  /// Whether other members may be waiting for a signature that only an entry of the local writer can bring them.
+  private var isSignatureAwaited: Bool {
+    if isIndexedStateSigned { return lacksSignatureOfValue }
     // The indexers that have voted are a quorum, and send their signatures ahead of their logs.
     let isLeftToVoters = tip.endsWithViewChange && !hasVotedForFinalState
-    let isSignatureSent = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
-    return (isIndexedStateSigned ? lacksSignatureOfValue : lacksOwnSignature && !isSignatureSent)
-      || linearizer.shouldAcknowledge(ownLog.key, isPending: isPending)
+    let isSentAhead = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
+    return lacksOwnSignature && !isSentAhead
   }
 
   /// Whether a new indexer has written its first entry, which is not final yet.
@@ -36,15 +42,22 @@ extension Autobase {
     return signatures.wait(forLogsToCover: indexedInfo, of: system.view) != nil || !isIndexedStateSigned
   }
 
+  /// Whether the local writer could append an entry without a value now, whatever its role.
   var mayAcknowledge: Bool {
-    guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil else { return false }
-    // After a fast-forward, the writer's own entries may refer to others that have not arrived again.
-    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil && permitsVotes
+    guard let ownLog, queue.isEmpty, !isClosed, interruption == nil else { return false }
+    return isSound(ownLog) && permitsVotes
+  }
+
+  /// Whether the local log is all here, has one history, and is in the graph to its end. After a fast-forward, its entries may
+  /// refer to others that have not arrived again.
+  private func isSound(_ ownLog: any LocalLog) -> Bool {
+    !isRecovering && !ownLog.hasConflict && readers[ownLog.key]?.missing == nil
   }
 
   /// Whether the ``gate`` lets the base append a vote.
   package var permitsVotes: Bool { gate?.permitsVotes(by: self) ?? true }
 
+  /// Whether the local writer could append an entry now that counts as a vote.
   var mayVote: Bool { mayAcknowledge && isIndexer && !holdsBack }
 
   /// The input of a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
@@ -53,6 +66,7 @@ extension Autobase {
     return IndexerClocks(of: ownLog.key, in: linearizer, isChanging: isChanging)
   }
 
+  /// Whether the local writer signs, and its log has no signature of the final state.
   var lacksOwnSignature: Bool { isIndexedSigner && !signatures.own.covers(indexedInfo) }
 
   /// Whether a value is final that neither a quorum nor the local writer has signed: see ``signsAllValues``.
@@ -61,15 +75,16 @@ extension Autobase {
     guard signsAllValues, isIndexedSigner, start < indexedLength else { return false }
     let range = start..<indexedLength
     if let valueSearch, valueSearch.core == systemKey, valueSearch.range == range { return valueSearch.isFound }
-    // In doubt it signs, which costs only a vote.
-    let batches = try? appliedBatches(in: range, limit: 32)
-    let isFound = batches.map { $0.count == 32 || $0.contains { !$0.values.isEmpty } } ?? true
+    // If the batches are too many or cannot be read, the local writer signs, which costs only a vote.
+    let limit = 32
+    let batches = try? appliedBatches(in: range, limit: limit)
+    let isFound = batches.map { $0.count == limit || $0.contains { !$0.values.isEmpty } } ?? true
     valueSearch = (systemKey, range, isFound)
     return isFound
   }
 
-  /// Whether the local writer signs a final state at once, and writes that to its log a little later. Every connected node must
-  /// hear of it otherwise.
+  /// Whether the local writer signs a final state at once, and writes that to its log a little later. That needs every
+  /// connected node to understand the message with the signatures.
   var signsAhead: Bool { tellsSignatures && !whereabouts.company.hasPlainPeer }
 
   /// Whether a quorum has signed the indexed part of all views. One more signature would change nothing.
@@ -82,13 +97,13 @@ extension Autobase {
 
   /// The system core, and a length of a view beyond which the local writer has signed nothing.
   ///
-  /// Nil when that says nothing about what is signed: the writer may have lost some of its log, or it has seen a change of the
-  /// indexers, after which others may sign without it. After a start it is nil until all is final that the writer had voted for,
-  /// since it may have signed that just before a power cut.
+  /// There is no bound while the writer may have lost some of its log, or has seen a change of the indexers, after which others
+  /// may sign without it. After a start, there is none until all is final that the writer had voted for, since the writer may
+  /// have signed that just before a power cut.
   package func signingBound(of name: String) throws -> Checkout? {
-    guard let ownLog, !isRecovering, !ownLog.hasConflict, readers[ownLog.key]?.missing == nil,
-      Set(info.indexers.map(\.key)) == Set(activeIndexers)
-    else { return nil }
+    guard let ownLog, isSound(ownLog) else { return nil }
+    let hasSeenChange = Set(info.indexers.map(\.key)) != Set(activeIndexers)
+    guard !hasSeenChange else { return nil }
     if !earlierVotes.areSigned {
       var goal = earlierVotes.goal ?? SigningGoal([Checkout(key: ownLog.key, length: ownLog.length)])
       // Right after a change of the indexers, a passive base has no graph by which to judge the goal.
@@ -123,8 +138,9 @@ extension Autobase {
   /// is the link to that core. Where indexers were replaced by force, peers must know which core each member uses.
   var owesLinkToNewCore: Bool {
     guard let digest = signatures.own.digest, digest.value != systemKey, !holdsBack else { return false }
-    return isIndexer && storage is CorestoreStorage || encryption.length > 0
-      || signatures.own.encryption?.value.length ?? 0 > 0
+    let extendsChain = isIndexer && storage is CorestoreStorage
+    let wasReplacedByForce = encryption.length > 0 || signatures.own.encryption?.value.length ?? 0 > 0
+    return extendsChain || wasReplacedByForce
   }
 
   /// Number of values that are not indexed yet.

@@ -39,8 +39,10 @@ extension Autobase {
   func delegate(nodeCount: Int, _ work: LongWork = LongWork()) throws(LongWork) {
     if case .above(let limit) = delegation, nodeCount > limit, localCause != .memberChange {
       var work = work
-      (work.limits, work.votes) = (intake.limits, work.votes || localCause == .vote)
-      (delegation, isPassive) = (.waiting(work), true)
+      work.limits = intake.limits
+      if localCause == .vote { work.votes = true }
+      delegation = .waiting(work)
+      isPassive = true
     }
     if case .waiting(let work) = delegation { throw work }
   }
@@ -75,7 +77,10 @@ extension Autobase {
   /// - Parameter result: nil if the work is not done.
   package func resume(after result: LongWork.Result?) {
     guard case .waiting(let work) = delegation else { return }
-    (delegation, isPassive, lifeCycle, delegatedTip) = (.never, false, .stale, result?.tip)
+    delegation = .never
+    isPassive = false
+    lifeCycle = .stale
+    delegatedTip = result?.tip
     changeCount += 1
     guard let move = work.move else { return }
     if result == nil { fastForwardState.running = move } else { didMove() }

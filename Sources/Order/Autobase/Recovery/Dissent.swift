@@ -21,18 +21,22 @@ extension Autobase {
       signatures.note(
         source.signer, differs: try isOnTwinCore(source.logged) || agrees(with: source.logged, of: source) == false)
     }
-    let (others, manifest) = (signatures.sources.filter(\.differs), system.view.manifest)
+    let others = signatures.sources.filter(\.differs)
     guard !others.isEmpty else { return nil }
-    let opposed = others.count { $0.logged.signedLength > signedLength || signedLength == manifest.start }
-    return Dissent(
-      signers: others.map(\.key), isOutnumbered: opposed > signatures.sources.count - Int(clamping: manifest.quorum))
+    let manifest = system.view.manifest
+    let isNothingSigned = signedLength == manifest.start
+    let opposedCount = others.count { $0.logged.signedLength > signedLength || isNothingSigned }
+    let dispensableCount = signatures.sources.count - Int(clamping: manifest.quorum)
+    return Dissent(signers: others.map(\.key), isOutnumbered: opposedCount > dispensableCount)
   }
 
   /// Whether a writer has gone through the last change of the indexers, and come to another core. The key of a core depends
   /// on the blocks before it. Forced replacements part cores, too, and ``Standing`` decides between those.
   func isOnTwinCore(_ state: CheckpointState) -> Bool {
-    state.digest?.value != systemKey && max(system.view.manifest.start, 1) <= state.signedLength
-      && state.signedLength <= indexedLength && encryption.length == 0 && state.encryption?.value.length ?? 0 == 0
+    guard state.digest?.value != systemKey else { return false }
+    let isAfterChange = max(system.view.manifest.start, 1) <= state.signedLength && state.signedLength <= indexedLength
+    let wasReplacedByForce = encryption.length > 0 || state.encryption?.value.length ?? 0 > 0
+    return isAfterChange && !wasReplacedByForce
   }
 
   /// The blocks of the system view between the last state about which a signer agrees, and the first about which it does not.
@@ -40,11 +44,14 @@ extension Autobase {
     guard let source = signatures.sources.first(where: { $0.key == signer }), isCheckable(source.logged),
       let log = readers[signer]?.source
     else { return nil }
+    // The result only says where to look for the cause. An entry that cannot be read counts as agreeing, and so ends the search.
     func state(_ length: UInt64) -> CheckpointState {
       (try? CheckpointState(at: length) { try log.message($0) }) ?? .init()
     }
     // Steps back that grow and then shrink find the newest parting, where a bisection might find one that is long mended.
-    var (first, step, isGrowing) = (source.readLength, UInt64(1), true)
+    var first = source.readLength
+    var step: UInt64 = 1
+    var isGrowing = true
     while step > 0 {
       if step < first, (try? agrees(with: state(first - step), of: source)) == false {
         first -= step
@@ -64,7 +71,8 @@ extension Autobase {
   ///
   /// - Parameter claim: the longest head that a peer has announced.
   package func prevailingState(claim: Checkout?) throws -> Checkout? {
-    let (manifest, handover) = (system.view.manifest, try Handover(self))
+    let manifest = system.view.manifest
+    let handover = try Handover(self)
     let apart = signatures.sources.filter { $0.key != ownLog?.key && isOnTwinCore($0.logged) }
     for case let twin? in apart.map(\.logged.digest?.value) {
       let users = apart.filter { $0.logged.digest?.value == twin }.map(\.key)
@@ -108,7 +116,8 @@ extension Autobase {
     guard wanted != abstains else { return }
     try change(isRelaxed: true) {
       try local?.setUserData(UserDataKey.abstains, wanted ? [1] : nil)
-      (abstains, signatures.ahead) = (wanted, nil)
+      abstains = wanted
+      signatures.ahead = nil
     }
   }
 }

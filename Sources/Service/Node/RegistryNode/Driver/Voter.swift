@@ -12,9 +12,11 @@ final class Voter {
     var followed: Set<Fixed32>?
   }
 
+  /// Whether calls that write are waiting for the node's turn.
   var areWritesHeld: () -> Bool = { false }
   /// See ``Backlogs/isMerging(_:now:)``.
   var isMerging: (Fixed32, _ now: UInt64) -> Bool = { _, _ in false }
+  /// The last heartbeat of a writer.
   var card: (Fixed32) -> NodeCard? = { _ in nil }
   /// When calls may append; nil while they may do so at any time.
   private(set) var permit: Permit?
@@ -25,15 +27,18 @@ final class Voter {
   private let acknowledger: Acknowledger
   private var lockstep: Lockstep
   private var catchingUp = CatchingUp()
-  /// Until when the node's next entry is reserved for the waiting writes. The reservation expires, since all may be refused.
+  /// Until when the node's next entry is reserved for the waiting writes, which count as a vote, too. The reservation expires,
+  /// since all of those writes may be refused.
   private var reservedTime: UInt64 = 0
   /// A cache of whether each indexer takes turns. A stage reads heartbeats from the store, which is slow.
   private var participation: [Fixed32: (takesTurns: Bool, expiry: UInt64)] = [:]
 
   private static let reservedMilliseconds: UInt64 = 50
+  private static let cacheMilliseconds: UInt64 = 250
 
   init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
-    (self.node, delayMilliseconds) = (node, settings.writeDelayMilliseconds)
+    self.node = node
+    delayMilliseconds = settings.writeDelayMilliseconds
     acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     lockstep = Lockstep(
       graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)
@@ -70,22 +75,27 @@ final class Voter {
     switch lockstep.turn {
     case .free, .owed:
       permit = nil
-      if before != nil { acknowledger.resume(now: now) }
-      // The writes that have waited are votes, too.
-      if !areWritesHeld() { reservedTime = 0 } else if before != nil { reservedTime = now + Self.reservedMilliseconds }
+      let haveTurnsEnded = before != nil
+      if haveTurnsEnded { acknowledger.resume(now: now) }
+      if haveTurnsEnded || !areWritesHeld() { reserveForHeldWrites(now) }
     case .own:
       permit = Permit(
         length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
-      if permit?.length != before?.length { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
+      let isNewTurn = permit?.length != before?.length
+      if isNewTurn { reserveForHeldWrites(now) }
     case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
     }
     assert(permit == nil || delayMilliseconds > 0, "A node without a write delay takes no turns")
   }
 
+  private func reserveForHeldWrites(_ now: UInt64) {
+    reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0
+  }
+
   private func takesTurns(_ indexer: Fixed32, _ now: UInt64) -> Bool {
     if let known = participation[indexer], now < known.expiry { return known.takesTurns }
     let takesTurns = card(indexer).map { $0.capabilities?.takesTurns != false } ?? false
-    participation[indexer] = (takesTurns, now + 250)
+    participation[indexer] = (takesTurns, now + Self.cacheMilliseconds)
     return takesTurns
   }
 
