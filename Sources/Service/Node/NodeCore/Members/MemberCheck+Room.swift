@@ -2,31 +2,33 @@ import Autobase
 package import ByteCoding
 import Corestore
 
-/// A change of the indexers moves the views of every member to new cores. That writes little (ADR 57), but a member whose disk
-/// is full cannot do it, and then signs nothing.
+/// The checks of disk space. A change of the indexers moves the views of every member to new cores. The move writes little
+/// (ADR 57), but a member whose disk is full cannot make the move, and then signs nothing.
 extension MemberCheck {
-  /// The members whose disks are full, by their heartbeats.
+  /// The members whose disks are full. Other members tell that in their heartbeats.
   package func membersWithoutRoom() throws -> [Fixed32] {
     try presentMembers().filter { key in
-      guard key != node.localKey else { return node.directory.flatMap(Room.shortage) != nil }
-      return try !isSilent(key) && known(key)?.voteObstacle?.reason == NodeStatus.Reason.diskFull.rawValue
+      if key == node.localKey { return node.directory.flatMap(Room.shortage) != nil }
+      guard !isSilent(key) else { return false }
+      return try known(key)?.voteObstacle?.reason == NodeStatus.Reason.diskFull.rawValue
     }
   }
 
-  /// The members whose release copies the views, and does not say whether its disk has the room.
+  /// The members whose release copies the views, and does not say whether the disk has room for the copy.
   package func membersThatCopyViews() throws -> [Fixed32] {
     try presentMembers().filter { try NodeRelease(software: known($0)?.software)?.sharesViews == false }
   }
 
-  /// Why a change must wait until disks have room.
+  /// The reason why a change must wait until disks have room, or nil if it need not.
   ///
   /// - Parameter indexers: the indexers after the change.
   func refusalForLackOfRoom(among indexers: [Fixed32], _ key: Fixed32) throws -> MemberRefusal? {
     let full = try membersWithoutRoom().filter(indexers.contains)
-    let quorum = Quorum(.after, indexers) { !full.contains($0) && ($0 == node.localKey || !isSilent($0)) }
+    let quorum = Quorum(.after, indexers) { !full.contains($0) && mayBeUp($0) }
     guard !full.isEmpty, !quorum.isReached else { return nil }
     return MemberRefusal(.noRoom(full, needed: quorum.needed), key)
   }
 
+  /// The keys of the members that are not removed.
   private func presentMembers() throws -> [Fixed32] { try node.members().filter { !$0.member.isRemoved }.map(\.key) }
 }

@@ -5,8 +5,10 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// Decides about a change of the members, for calls, invitations, `--cluster` and commands alike. It refuses what every node would ignore
-/// (docs/reference/formats/databases.md §9.4), and, unless forced, what would stop the signing or lose files.
+/// The check of a change of the members, for calls, invitations, `--cluster` and commands alike.
+///
+/// The check always refuses a change that every node would ignore (docs/reference/formats/databases.md §9.4). Unless it
+/// is forced, it also refuses a change that would stop the signing or lose files.
 package struct MemberCheck {
   package enum Change: String, Sendable {
     case add = "add-writer"
@@ -14,44 +16,55 @@ package struct MemberCheck {
     case remove = "remove-writer"
   }
 
+  /// Whether the operator accepts that the signing may stop, or that files may be lost.
   package var isForced = false
   /// Whether the node of a writer is known to be down.
   package var isSilent: (Fixed32) -> Bool = { _ in false }
-  /// Lets a removal pass when blocks are missing that show who has which files. By default the caller must wait for them.
+  /// What to do when the blocks are missing that show which member has which files. If this is set, a removal then
+  /// passes. By default the caller must wait for the blocks.
   package var onUnknownCopies: (() -> Void)?
   /// All nodes that the running node has heard of, members or not.
   package var heardNodes: () -> [LiveStatus.Node] = { [] }
   let node: RegistryNode
   let known: (Fixed32) throws -> LiveStatus.Node?
 
-  /// - Parameter known: returns a node's last heartbeat. The store has only those of members.
+  /// - Parameter known: returns a node's last heartbeat. The store has only the heartbeats of members.
   package init(_ node: RegistryNode, known: @escaping (Fixed32) throws -> LiveStatus.Node?) {
-    (self.node, self.known) = (node, known)
+    self.node = node
+    self.known = known
   }
 
   /// The operations that make the change; none if the writer is as it should be.
   ///
   /// - Throws: ``MemberRefusal``, ``RegistryNodeError/membersUnknown(block:length:)``.
   package func operations(_ change: Change, _ key: Fixed32) throws -> [DatabaseOperation] {
-    let (member, isPlain) = (try node.presentMember(key), try node.isPlainWriter(key))
+    let member = try node.presentMember(key)
+    let isPlain = try node.isPlainWriter(key)
     let indexers = node.base.info.indexers.map(\.key)
-    if change != .remove, member == nil { try requireWriterKey(key) }
+    let isAddedAsIndexer = member?.isIndexer == true
+    let addsNewMember = change != .remove && member == nil
+    if addsNewMember { try requireWriterKey(key) }
+
     switch change {
-    case .add where member?.isIndexer == true: return []
     case .add:
+      if isAddedAsIndexer { return [] }
       if !isForced, let refusal = try refusalOfVote(for: key) { throw refusal }
       try requireRoom(for: key)
       try requireDiskSpace(among: indexers + [key], key)
-      // The vote of a plain writer that has written counts at once.
-      if isPlain, member?.length ?? 0 > 0 { try requireMajority(of: indexers + [key], change, key) }
+      // A new indexer gets its vote with its first log entry, which a plain writer may have written already.
+      let votesAtOnce = isPlain && (member?.length ?? 0) > 0
+      if votesAtOnce { try requireMajority(of: indexers + [key], change, key) }
       return [.addWriter(key.bytes)]
-    case .addPlain where isPlain: return []
-    case .addPlain where node.base.info.pendingIndexers.contains(key): throw MemberRefusal(.votePending, key)
+
     case .addPlain:
+      if isPlain { return [] }
+      if node.base.info.pendingIndexers.contains(key) { throw MemberRefusal(.votePending, key) }
       guard indexers.contains(key) else { return [.addPlainWriter(key.bytes)] }
       try requireDispensable(key, change)
+      if isAddedAsIndexer { return [.addPlainWriter(key.bytes)] }
       // An indexer that was withdrawn and wrote all the same must be added before it can lose its vote.
-      return (member?.isIndexer == true ? [] : [.addWriter(key.bytes)]) + [.addPlainWriter(key.bytes)]
+      return [.addWriter(key.bytes), .addPlainWriter(key.bytes)]
+
     case .remove:
       if !isPlain { try requireDispensable(key, change) }
       if !isForced, let refusal = try refusalOfLoss(of: key) { throw refusal }
@@ -62,87 +75,124 @@ package struct MemberCheck {
   /// Refuses to make the database private if that may lock out indexers without which nothing is signed, not even the
   /// grant that would let them in again. A private node knows a member by its heartbeats, and other programs send none.
   ///
-  /// - Parameter peers: the connected nodes that send no heartbeats. Nothing shows which member each of them is.
+  /// - Parameter peers: the connected nodes that send no heartbeats. Nothing shows which member each peer is.
   package func requireMajorityWhenPrivate(_ peers: [LiveStatus.PlainPeer]) throws {
     guard !isForced, try !node.privacy().isPrivate else { return }
+    // A stranger is a peer that a private node would not let in.
     let strangers = peers.filter { !$0.isKnown }.map(\.server)
     for indexers in [node.base.activeIndexers, node.base.info.indexers.map(\.key)] {
       let unknown = try indexers.filter { try $0 != node.localKey && known($0)?.server == nil }
       let quorum = Quorum(.after, indexers) { !unknown.contains($0) && !isSilent($0) }
-      // Each stranger may be one of those indexers.
+      guard let firstUnknown = unknown.first else { continue }
+
+      // The number of unknown indexers that would be let in, if each stranger is an unknown indexer.
       let admittedCount = min(peers.count, unknown.count) - strangers.count
-      guard let first = unknown.first, admittedCount < unknown.count,
-        quorum.up.count + max(0, admittedCount) < quorum.needed
-      else { continue }
-      throw MemberRefusal(.lockedOut(unknown, strangers: strangers), first)
+      let mayLockOutIndexer = admittedCount < unknown.count
+      let keepsMajority = quorum.up.count + max(0, admittedCount) >= quorum.needed
+      if mayLockOutIndexer, !keepsMajority {
+        throw MemberRefusal(.lockedOut(unknown, strangers: strangers), firstUnknown)
+      }
     }
   }
 
   /// Refuses the keys that people mistake for a writer's key.
   func requireWriterKey(_ key: Fixed32) throws {
-    if try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) {
-      throw MemberRefusal(.otherKey, key)
-    }
+    let serverKey = node.serverKeyPair?.publicKey
+    let viewKey = try node.base.view(RegistryView.name).key
+    if key == serverKey || key == viewKey { throw MemberRefusal(.otherKey, key) }
     if node.base.systemKey == key { throw MemberRefusal(.systemKey, key) }
-    // A heartbeat proves that its key is a log's. The other keys in it are only claims.
-    guard try known(key)?.server == nil else { return }
+    // A heartbeat proves that its key is a log's. The other keys in a heartbeat are only claims.
+    let hasHeartbeat = try known(key)?.server != nil
+    if hasHeartbeat { return }
     let nodes = try heardNodes() + node.base.writers().compactMap(known)
     guard let owner = nodes.first(where: { $0.server == key || $0.tools == key }) else { return }
     throw MemberRefusal(.keyOfNode(owner.key, isServer: owner.server == key), key)
   }
 
+  /// Refuses an indexer beyond ``TooManyIndexers/limit``.
   func requireRoom(for key: Fixed32, inPlaceOf old: Fixed32? = nil) throws {
     let removal = old.map { [RegistryOperation.removeWriter(WriterKey($0))] } ?? []
     guard let excess = try TooManyIndexers(after: removal + [.addWriter(WriterKey(key))], in: node) else { return }
     throw MemberRefusal(.tooMany(excess), key)
   }
 
+  /// The reason why a node must not become an indexer: it would compute another view. Nil if no reason is known.
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
     let joiner = try known(key)
     if joiner?.parting != nil { return MemberRefusal(.viewDiffers, key) }
-    // Since 0.4.0, a new node waits for its programs by itself. The vote of one that has written counts at once.
-    let waits = joiner?.operations?.contains(ModelOperation.Kind.redirect.rawValue) == true
-    if let file = node.records.programs(missingIn: joiner?.programs).first,
-      try !waits || node.base.member(key)?.length ?? 0 > 0
-    {
-      return MemberRefusal(.missingProgram(file), key)
+
+    if let file = node.records.programs(missingIn: joiner?.programs).first {
+      // Since 0.4.0, a new node waits for its programs before it takes its vote. The vote of a node that has written
+      // counts at once.
+      let waitsForPrograms = joiner?.operations?.contains(ModelOperation.Kind.redirect.rawValue) == true
+      let wouldVoteWithoutProgram = try !waitsForPrograms || hasWritten(key)
+      if wouldVoteWithoutProgram { return MemberRefusal(.missingProgram(file), key) }
     }
-    // A release ignores the operations that it lacks, even if its view has not diverged yet.
-    guard let definition = try? node.records.definition() else { return nil }
+    return try refusalOfRelease(of: joiner, key)
+  }
+
+  /// The reason why a node's release is too old for a vote, or nil. A release ignores the operations that it lacks, so
+  /// it is refused even if its view has not diverged yet.
+  private func refusalOfRelease(of joiner: LiveStatus.Node?, _ key: Fixed32) throws -> MemberRefusal? {
     func lacks(_ operation: DatabaseOperation.Common) -> Bool {
       joiner?.operations?.contains(operation.rawValue) == false
     }
-    if definition.isRegistry, definition.isChanged, lacks(.extend) {
+    // Without the definition, nothing shows which operations the database has used, and the release passes.
+    guard let definition = try? node.records.definition() else { return nil }
+
+    let isExtendedRegistry = definition.isRegistry && definition.isChanged
+    if isExtendedRegistry, lacks(.extend) {
       return MemberRefusal(.tooOld(for: "an extended registry"), key)
     }
     if lacks(.resolve), try node.records.lastEndedConflict() != nil {
       return MemberRefusal(.tooOld(for: "a database with a repaired or dismissed conflict"), key)
     }
-    guard !definition.droppedCollections.isEmpty, lacks(.drop) else { return nil }
-    return MemberRefusal(.tooOld(for: "a database with a dropped collection"), key)
+    if !definition.droppedCollections.isEmpty, lacks(.drop) {
+      return MemberRefusal(.tooOld(for: "a database with a dropped collection"), key)
+    }
+    return nil
   }
 
-  /// Why a member must not leave yet. A silent one may: nobody can fetch anything from it.
+  /// The reason why a member must not leave yet: it has the last replica of a version. A silent member may always leave,
+  /// since nobody can fetch anything from it.
   func refusalOfLoss(of key: Fixed32) throws -> MemberRefusal? {
     let held: [(name: String, id: VersionID, standing: VersionTable.Standing)]
-    do { held = try VersionTable(node.records.bee).versions(heldBy: key) } catch LogError.blockNotAvailable
-      where onUnknownCopies != nil || isSilent(key)
-    {
+    do {
+      held = try VersionTable(node.records.bee).versions(heldBy: key)
+    } catch LogError.blockNotAvailable where onUnknownCopies != nil || isSilent(key) {
       if !isSilent(key) { onUnknownCopies?() }
       return nil
     }
     guard !held.isEmpty, !isSilent(key) else { return nil }
-    let others = try node.members().filter { !$0.member.isRemoved && $0.key != key && !isSilent($0.key) }
-    let last = held.filter { item in
-      item.standing.isFinished && !others.contains { item.standing.holders.contains($0.key) }
+
+    let otherMembers = try node.members().filter { other in
+      let staysMember = !other.member.isRemoved && other.key != key
+      return staysMember && !isSilent(other.key)
     }
-    return last.first.map { MemberRefusal(.lastCopy(of: VersionTable.text($0.name, $0.id), more: last.count - 1), key) }
+    let lastReplicas = held.filter { version in
+      guard version.standing.isFinished else { return false }
+      let hasOtherReplica = otherMembers.contains { version.standing.holders.contains($0.key) }
+      return !hasOtherReplica
+    }
+    guard let first = lastReplicas.first else { return nil }
+    return MemberRefusal(.lastCopy(of: VersionTable.text(first.name, first.id), more: lastReplicas.count - 1), key)
   }
 
+  /// Whether the view has applied a log entry of a writer.
+  func hasWritten(_ key: Fixed32) throws -> Bool { try (node.base.member(key)?.length ?? 0) > 0 }
+
+  /// Whether a member is this node, or is not known to be down.
+  func mayBeUp(_ key: Fixed32) -> Bool { key == node.localKey || !isSilent(key) }
+
+  /// Refuses to take the vote of a writer, unless the remaining indexers can sign without that vote.
   private func requireDispensable(_ key: Fixed32, _ change: Change) throws {
+    assert(change != .add, "An addition takes no vote away")
     switch try node.removalRefusal(of: key) {
-    case .notAWriter: throw MemberRefusal(node.base.activeIndexers.contains(key) ? .alreadyLeaving : .notAWriter, key)
-    case .lastIndexer: throw MemberRefusal(.lastIndexer(change), key)
+    case .notAWriter:
+      let isLeaving = node.base.activeIndexers.contains(key)
+      throw MemberRefusal(isLeaving ? .alreadyLeaving : .notAWriter, key)
+    case .lastIndexer:
+      throw MemberRefusal(.lastIndexer(change), key)
     case .tooFewLeft, nil:
       let remaining = node.base.info.indexers.map(\.key).filter { $0 != key }
       try requireMajority(of: remaining, change, key)
@@ -150,12 +200,14 @@ package struct MemberCheck {
     }
   }
 
+  /// Refuses a change after which full disks would keep these indexers from a majority, unless the change is forced.
   private func requireDiskSpace(among indexers: [Fixed32], _ key: Fixed32) throws {
     if !isForced, let refusal = try refusalForLackOfRoom(among: indexers, key) { throw refusal }
   }
 
+  /// Refuses a change after which too many of these indexers would be silent, unless the change is forced.
   private func requireMajority(of indexers: [Fixed32], _ change: Change, _ key: Fixed32) throws {
-    let quorum = Quorum(.after, indexers) { $0 == node.localKey || !isSilent($0) }
+    let quorum = Quorum(.after, indexers, isUp: mayBeUp)
     guard !quorum.isReached, !isForced else { return }
     throw MemberRefusal(.noMajority(change, silent: quorum.down, needed: quorum.needed), key)
   }
@@ -170,11 +222,13 @@ extension RegistryNode {
   /// Whether nothing can be signed without this node, so that its state is never stale.
   package var isOnlyIndexer: Bool { base.activeIndexers == [localKey] && !base.isRecovering }
 
+  /// Whether this node is a member that is not removed.
   package func isWriter() throws -> Bool { try presentMember(localKey) != nil }
 
-  /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.
+  /// Whether a key belongs to a writer that has no vote, and does not get a vote with its first log entry.
   package func isPlainWriter(_ key: Fixed32) throws -> Bool {
-    try !base.info.pendingIndexers.contains(key) && !base.info.indexers.contains { $0.key == key }
-      && presentMember(key) != nil
+    if base.info.pendingIndexers.contains(key) { return false }
+    if base.info.indexers.contains(where: { $0.key == key }) { return false }
+    return try presentMember(key) != nil
   }
 }

@@ -2,19 +2,39 @@ package import ByteCoding
 import HypercoreCrypto
 import RegistryCalls
 
-/// Why ``MemberCheck`` refuses a change.
+/// The reason why ``MemberCheck`` refuses a change, with its texts for operators and for callers.
 package struct MemberRefusal: Error {
   package enum Reason: Sendable {
-    case otherKey, systemKey, notAWriter, alreadyLeaving, votePending, viewDiffers, lastIndexerReplaced
+    /// The key is this node's server key, or the key of the view.
+    case otherKey
+    /// The key is that of the system core.
+    case systemKey
+    case notAWriter
+    /// The removal of the indexer is recorded, but not final.
+    case alreadyLeaving
+    /// The writer gets a vote with its first log entry, and no operation can prevent that.
+    case votePending
+    /// The node computes another view than the majority.
+    case viewDiffers
+    /// A replacement would remove all indexers.
+    case lastIndexerReplaced
+    /// The node's release lacks an operation that the database has used. The text describes such a database.
     case tooOld(for: String)
+    /// The key is the server key of another node, or the key of that node's tools.
     case keyOfNode(Fixed32, isServer: Bool)
+    /// The writer was added with a vote, and so cannot replace a plain writer.
     case keepsVote(inPlaceOf: Fixed32)
+    /// A private node would not recognize these indexers. The strangers are the peers that it would not let in.
     case lockedOut([Fixed32], strangers: [Fixed32])
     case lastIndexer(MemberCheck.Change)
+    /// The node lacks the program with this file name.
     case missingProgram(String)
     case tooMany(TooManyIndexers)
+    /// Too few of the indexers after the change are up.
     case noMajority(MemberCheck.Change, silent: [Fixed32], needed: Int)
+    /// These indexers have full disks, and the other indexers that are up are no majority.
     case noRoom([Fixed32], needed: Int)
+    /// The member has the last replica of this version, and of `more` other versions.
     case lastCopy(of: String, more: Int)
   }
 
@@ -22,8 +42,12 @@ package struct MemberRefusal: Error {
   /// The writer that the change is about.
   package let key: Fixed32
 
-  init(_ reason: Reason, _ key: Fixed32) { (self.reason, self.key) = (reason, key) }
+  init(_ reason: Reason, _ key: Fixed32) {
+    self.reason = reason
+    self.key = key
+  }
 
+  /// The code that a caller gets.
   var code: FailureCode {
     switch reason {
     case .otherKey, .systemKey, .keyOfNode: .notAWriterKey
@@ -36,6 +60,8 @@ package struct MemberRefusal: Error {
     }
   }
 
+  /// The reason in words.
+  ///
   /// - Parameter name: the text for a key.
   package func text(_ name: (Fixed32) -> String) -> String {
     switch reason {
@@ -67,6 +93,8 @@ package struct MemberRefusal: Error {
     }
   }
 
+  /// What the user can do next.
+  ///
   /// - Parameter force: what the user adds to force the change.
   package func hints(force: String, _ text: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> [String] {
     switch reason {
@@ -112,6 +140,7 @@ package struct MemberRefusal: Error {
     }
   }
 
+  /// The message that a caller gets.
   var textForCallers: String {
     switch reason {
     // Callers that get no codes from JavaScript nodes know these two texts.

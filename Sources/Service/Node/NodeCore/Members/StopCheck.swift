@@ -1,33 +1,53 @@
 package import ByteCoding
 
-/// Answers "may I stop this node?": whether signing and every version survive without a member. It counts only on nodes
-/// that are known to be up, so a doubt means no.
+/// The answer to "may I stop this node?": whether signing and every version survive without a member. The check counts
+/// only on nodes that are known to be up, so a doubt means no.
 package struct StopCheck {
   private let live: LiveStatus
   private let localKey: Fixed32?
   private let indexerSets: [[Fixed32]]
 
-  /// - Parameter indexerSets: each needs a majority. They differ while a change of the indexers is not final.
+  /// - Parameter indexerSets: lists of indexers that each need a majority. The lists differ while a change of the
+  ///   indexers is not final.
   /// - Returns: nil if the running node is of a release that tells too little.
   package init?(_ live: LiveStatus, at localKey: Fixed32?, indexerSets: [[Fixed32]]) {
     guard live.tellsOfReplicas else { return nil }
-    (self.live, self.localKey, self.indexerSets) = (live, localKey, indexerSets)
+    self.live = live
+    self.localKey = localKey
+    self.indexerSets = indexerSets
   }
 
   /// Sentences that say why the member must keep running; none if it may stop.
   package func objections(to member: Fixed32) -> [String] {
-    let voters = (live.nodes ?? []).filter { node in
-      // An indirect route may lead through that member.
-      node.key != member && node.presence == .up && node.voteObstacle == nil && node.parting == nil
-        && (member == localKey || node.route ?? .direct == .direct)
-    }.map(\.key)
-    let signing = indexerSets.map { Quorum(.after, $0, isUp: voters.contains) }.first { !$0.isReached }.map {
-      "signing needs \($0.needed) of \($0.indexers.count) votes, and without it "
-        + ($0.up.isEmpty ? "none is" : $0.up.count == 1 ? "just 1 is" : "just \($0.up.count) are") + " certain"
-    }
-    let replicas =
-      live.lastReplicas.map { $0[member].map { "no other member that is up has a replica of \($0)" } }
-      ?? "this node does not know yet who has which replicas"
-    return [signing, replicas].compactMap(\.self)
+    [objectionOfSigning(to: member), objectionOfReplicas(to: member)].compactMap(\.self)
+  }
+
+  private func objectionOfSigning(to member: Fixed32) -> String? {
+    let voters = (live.nodes ?? []).filter { isCertainVoter($0, without: member) }.map(\.key)
+    let quorums = indexerSets.map { Quorum(.after, $0, isUp: voters.contains) }
+    guard let quorum = quorums.first(where: { !$0.isReached }) else { return nil }
+    let certainVotes =
+      switch quorum.up.count {
+      case 0: "none is"
+      case 1: "just 1 is"
+      default: "just \(quorum.up.count) are"
+      }
+    return "signing needs \(quorum.needed) of \(quorum.indexers.count) votes, and without it \(certainVotes) certain"
+  }
+
+  /// Whether a node is known to be able to vote after a member has stopped.
+  private func isCertainVoter(_ node: LiveStatus.Node, without member: Fixed32) -> Bool {
+    let staysUp = node.key != member && node.presence == .up
+    let canVote = node.voteObstacle == nil && node.parting == nil
+    // An indirect route to this node may lead through the member that stops, unless that member is this node.
+    let isDirect = (node.route ?? .direct) == .direct
+    let staysReachable = member == localKey || isDirect
+    return staysUp && canVote && staysReachable
+  }
+
+  private func objectionOfReplicas(to member: Fixed32) -> String? {
+    guard let lastReplicas = live.lastReplicas else { return "this node does not know yet who has which replicas" }
+    guard let versions = lastReplicas[member] else { return nil }
+    return "no other member that is up has a replica of \(versions)"
   }
 }
