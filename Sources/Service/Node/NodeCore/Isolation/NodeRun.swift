@@ -5,28 +5,44 @@ import HypercoreCrypto
 
 /// One run of a node, from its start to its end.
 package struct NodeRun: Equatable, Sendable {
-  /// Identifies the run: its start time in seconds, followed by 30 random bits.
+  /// The id of the run: its start time in seconds, followed by 30 random bits.
   let id: UInt64
-  /// Identifies the store's folder on this machine until it reboots. The store's lock lets only one run live in a
-  /// place, so peers need not check a restart there.
+  /// The id of the store's folder on this machine, until the machine reboots. The store's lock lets only one run live in a
+  /// place, so peers need not check a restart in the same place.
   package let place: UInt64
 
-  package init(id: UInt64, place: UInt64) { (self.id, self.place) = (id, place) }
+  package init(id: UInt64, place: UInt64) {
+    self.id = id
+    self.place = place
+  }
 }
 
 extension NodeRun {
+  private static let randomBitCount: UInt64 = 30
+
+  /// A run that starts now, on the store in `directory`.
   package init(directory: String) {
-    id = (SystemClock.milliseconds() / 1_000) << 30 | .random(in: 0..<1 << 30)
-    var (folder, boot) = (stat(), [UInt8](repeating: 0, count: 64))
+    let startSeconds = SystemClock.milliseconds() / 1_000
+    let randomBits = UInt64.random(in: 0..<(1 << Self.randomBitCount))
+    let id = (startSeconds << Self.randomBitCount) | randomBits
+    // An unknown place counts as a new place, so that peers check the run.
+    self.init(id: id, place: Self.place(of: directory) ?? id)
+  }
+
+  /// The first 8 bytes of a hash of the machine's boot id, and of the device and inode of a folder; nil if the boot id or
+  /// the folder cannot be read.
+  private static func place(of directory: String) -> UInt64? {
     let file = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
-    defer { if file >= 0 { close(file) } }
-    guard read(file, &boot, boot.count) > 0, stat(directory, &folder) == 0 else {
-      place = id
-      return
-    }
-    place = Blake2b.hash(boot + "\(folder.st_dev) \(folder.st_ino)".utf8).bytes.prefix(8).reduce(0) {
-      $0 << 8 | UInt64($1)
-    }
+    guard file >= 0 else { return nil }
+    defer { close(file) }
+    // The zeros after the boot id are hashed, too.
+    var bootID = [UInt8](repeating: 0, count: 64)
+    guard read(file, &bootID, bootID.count) > 0 else { return nil }
+    var folder = stat()
+    guard stat(directory, &folder) == 0 else { return nil }
+
+    let hash = Blake2b.hash(bootID + "\(folder.st_dev) \(folder.st_ino)".utf8)
+    return hash.bytes.prefix(8).reduce(0) { number, byte in (number << 8) | UInt64(byte) }
   }
 }
 
@@ -37,6 +53,7 @@ extension NodeRun: CompactCodable {
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
-    (id, place) = (try reader.uint64(), try reader.uint64())
+    id = try reader.uint64()
+    place = try reader.uint64()
   }
 }

@@ -1,18 +1,24 @@
 import Glibc
 
-/// The node of a store has stopped because another node ran with its keys. A marker file keeps it stopped: if a
-/// supervisor restarted it, peers would accept it during the other node's next pause.
+/// The refusal of a store's node, which has stopped because another node ran with its keys.
+///
+/// A marker file keeps the refused node stopped. If a supervisor restarted that node, peers would accept it during the other
+/// node's next pause.
 package struct RefusedClone: Error, CustomStringConvertible {
+  /// The folder of the store.
   package let directory: String
 
   package init(directory: String) { self.directory = directory }
 
   private var path: String { directory + "/node.refused" }
 
+  /// Whether the store has the marker file.
   package var isNoted: Bool { access(path, F_OK) == 0 }
 
+  /// Creates the marker file. If that fails, the running node stops all the same, but nothing keeps it from a restart.
   package func note() {
-    guard case let file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600), file >= 0 else { return }
+    let file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
+    guard file >= 0 else { return }
     fsync(file)
     close(file)
   }
