@@ -137,8 +137,10 @@ package struct MemberCheck {
     func lacks(_ operation: DatabaseOperation.Common) -> Bool {
       joiner?.operations?.contains(operation.rawValue) == false
     }
-    // Without the definition, nothing shows which operations the database has used, and the release passes.
-    guard let definition = try? node.records.definition() else { return nil }
+    let isOldRelease = lacks(.extend) || lacks(.resolve) || lacks(.drop)
+    guard isOldRelease else { return nil }
+    // Only the definition shows which operations the database has used, so an old release must wait until it can be read.
+    let definition = try node.records.definition()
 
     let isExtendedRegistry = definition.isRegistry && definition.isChanged
     if isExtendedRegistry, lacks(.extend) {
