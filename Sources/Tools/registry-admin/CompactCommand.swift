@@ -174,6 +174,7 @@ extension CompactCommand: CompactionHost {
   func beginWaiting() throws -> () -> Bool {
     var patience = WaitDeadline(
       directory: try location.resolve().path, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))
+    LiveStatus.requestVotes(directory: try location.resolve().path)
     return { patience.wait() }
   }
 }

@@ -110,6 +110,9 @@ final class MemoryCluster {
   /// The run of the nodes that start from now on.
   var nextRun: NodeRun?
 
+  /// The release that the nodes name which start from now on.
+  var software = "hypertools"
+
   init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
   /// Adds a node; the first one creates the registry.
@@ -162,6 +165,7 @@ final class MemoryCluster {
   private func driver(of node: RegistryNode, name: String, notes: StageNotes?) -> NodeDriver {
     var settings = NodeDriver.Settings()
     settings.acknowledging.intervalMilliseconds = 10
+    settings.software = software
     settings.name = NodeName(nearest: name)
     return NodeDriver(
       node, replicator: StoreReplicator(store: node.store, settings: NodeDriver.replicationSettings),

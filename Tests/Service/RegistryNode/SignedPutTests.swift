@@ -55,6 +55,7 @@ import Testing
   private func putUntilSigned(_ name: String) throws {
     try cluster.members[0].put(name)
     cluster.members[0].driver.committed(at: cluster.now)
+    cluster.members[0].driver.requestVotes(at: cluster.now)
     try cluster.run(0)
     for member in cluster.members { #expect(try member.status().signedLength == member.status().viewLength) }
   }

@@ -187,6 +187,14 @@ public struct AckTimer: Sendable {
     if isRunning { schedule(now, &generator) }
   }
 
+  /// Schedules the next check as if its cause had only just arisen.
+  mutating func restart(now: UInt64, using generator: inout some RandomNumberGenerator) {
+    guard isRunning else { return }
+    ticks = 0
+    start = nil
+    schedule(now, &generator)
+  }
+
   /// Shortest interval between checks while no value is open.
   private static let restMilliseconds: UInt64 = 1_000
 

@@ -69,6 +69,14 @@ public final class Acknowledger {
   /// Starts anew after a ``Lockstep`` has taken the place of the checks.
   package func resume(now: UInt64) { timer.forgetFruitless(now: now, using: &generator) }
 
+  /// Starts the checks anew after a rest of a ``VotePacer``. Each indexer has a check that is overdue then, and all would
+  /// answer together instead of in their turns.
+  package func restart(now: UInt64) {
+    silence.checkCount = 0
+    observe(now)
+    timer.restart(now: now, using: &generator)
+  }
+
   /// Takes note of changes in the base since the last call. A new indexer appends its first entry at once, and so
   /// does one that has moved to another system core.
   ///

@@ -71,6 +71,10 @@ package struct Lockstep {
   /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
   package var voteTime: UInt64 { takenTime + max(takenCount, Self.promptTurnCount) - Self.promptTurnCount }
 
+  /// Counts the grace, and the patience for each indexer, from the next update. Call it after a rest of a ``VotePacer``, during
+  /// which no vote was due.
+  package mutating func restart() { last = nil }
+
   /// Decides whose turn it is. Call it after each change of the graph.
   ///
   /// - Parameters:

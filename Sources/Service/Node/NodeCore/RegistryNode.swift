@@ -39,6 +39,9 @@ public final class RegistryNode {
   public let serverKeyPair: KeyPair?
   /// Decides about every append to the node's own log.
   package let logGate: LogGate
+  /// Whether the node has appended an operation for whose signature somebody probably waits. The driver then requests votes,
+  /// and clears this flag.
+  package var hasAwaitedAppend = false
   let historyGauge = HistoryGauge()
 
   /// Opens the node of a store. Creates a new registry when the store holds none.

@@ -278,7 +278,11 @@ package final class NodeServer: @unchecked Sendable {
       isFull = false
       if items[3].revents != 0, let socket {
         while let client = socket.accept() {
-          loop.execute { [self] in StatusSocket.answer(client, currentStatus().object) }
+          loop.execute { [self] in
+            // Commands that wait for a signature connect here: see `LiveStatus.requestVotes`.
+            host?.driver.requestVotes(at: loop.now)
+            StatusSocket.answer(client, currentStatus().object)
+          }
         }
         // A connection that cannot be accepted makes `poll` return at once, so ignore the socket until the next
         // event, or for a second.

@@ -54,6 +54,7 @@ struct StatusCommand: ParsableCommand {
     // Create the watcher before the first look, so that it does not miss a commit in between.
     let directory = try sources.location.resolve().path
     let watcher = waitIndexed || waitSynced ? StoreWatcher(directory: directory) : nil
+    if waitIndexed { LiveStatus.requestVotes(directory: directory) }
     let status = try watcher.map { try wait(store, $0) } ?? look(store)
     try write(status, lastSeen(status, store), MoreWait.disk(directory)) {
       let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: Self.answerMilliseconds)

@@ -21,6 +21,7 @@ struct Verdict {
     _ node: RegistryNode, length: UInt64, directory: String, isPossible: Bool = true
   ) throws -> Verdict {
     var patience = WaitDeadline(directory: directory, milliseconds: isPossible ? patienceMilliseconds : 0)
+    LiveStatus.requestVotes(directory: directory)
     while true {
       let status = try node.base.status()
       let isFinal = status.writers.contains { $0.isLocal && $0.indexedLength >= length }

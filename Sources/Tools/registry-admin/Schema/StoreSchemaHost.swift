@@ -42,6 +42,8 @@ final class StoreSchemaHost: SchemaHost, @unchecked Sendable {
   }
 
   func pause() -> Bool {
+    // The first pause after an append.
+    if changes == nil { LiveStatus.requestVotes(directory: directory) }
     // A new watcher may have missed a commit, so the caller reads again before the first wait.
     if changes?.wait() != true { changes = WaitDeadline(directory: directory, milliseconds: 60_000) }
     return NodeLock.holder(directory: directory) != nil

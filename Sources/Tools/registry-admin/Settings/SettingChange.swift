@@ -82,6 +82,7 @@ struct SettingChange: ParsableArguments {
   /// - Parameter otherwise: what it means for the user if they are signed only later.
   func awaitSignatures(_ tickets: some Collection<Ticket>, otherwise: String) throws {
     var patience = try deadline()
+    LiveStatus.requestVotes(directory: try directory)
     let progress = CallState()
     func isSigned(_ node: RegistryNode) throws -> Bool {
       try node.base.refresh()

@@ -85,6 +85,11 @@ public final class CardExchange {
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]
   private var relay = QuorumReadRelay()
+  /// Grows when this node or a peer requests votes.
+  package internal(set) var voteRequestCount: UInt64 = 0
+  package var onVoteRequest: () -> Void = {}
+  var notedVoteRequests = VoteRequestFilter()
+  var passedVoteRequests = VoteRequestFilter()
 
   /// - Parameter author: writes the cards of this node; nil for a node that only listens.
   init(registry: Fixed32, author: CardAuthor?, settings: Settings) {
@@ -277,6 +282,7 @@ public final class CardExchange {
   /// Sends a quorum read to all peers. Also asks them to relay it, unless this node and its responsive peers are a
   /// majority of the indexers.
   package func ask(_ number: UInt64, of indexers: [Fixed32], now: UInt64) {
+    noteVoteRequest(now: now)
     for peer in peers { peer.ask(number, now: now) }
     let near = Set(peers.filter { $0.isResponsive(now) }.compactMap(\.remotePublicKey))
     guard let asker = author?.writer,
@@ -288,8 +294,9 @@ public final class CardExchange {
     }
   }
 
-  func received(_ question: QuorumReadRelay.Question, from source: CardPeer) {
+  func received(_ question: QuorumReadRelay.Question, from source: CardPeer, now: UInt64) {
     guard question.asker != author?.writer, relay.admit(question, from: source) else { return }
+    noteVoteRequest(now: now)
     for peer in peers where peer !== source { peer.send(.relayedQuestion) { $0.value(question) } }
     guard let own = makeAnswer(question.number), let answer = author?.sign(own, for: question.asker) else { return }
     source.send(.relayedAnswer) { $0.value(answer) }
@@ -354,7 +361,7 @@ public final class CardExchange {
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }
 
-  private func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
+  func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
     guard writer != author?.writer, presence(of: writer, now: now) == .up else { return false }
     return !peers.contains { $0.isOpen && $0.standing == .equal && $0.remotePublicKey == table[writer]?.card.server }
   }

@@ -181,7 +181,12 @@ public final class CardPeer {
       if isFirst { exchange.onClock() }
     case .uses: (try? LastUses(decoding: Array(payload))).map { exchange.onUses($0, self) }
     case .restoreMark: restoreMark = restoreMark ?? (try? RestoreMark(decoding: Array(payload)))
+    case .voteRequest:
+      var reader = Reader(payload.span.bytes)
+      // A request without a readable number of hops still counts here.
+      exchange.receivedVoteRequest(hops: (try? reader.uint()) ?? 0, from: self, now: now)
     case .question:
+      exchange.noteVoteRequest(now: now)
       var reader = Reader(payload.span.bytes)
       guard let question = try? reader.uint(), let answer = exchange.makeAnswer(question) else { return }
       send(.answer) { $0.value(answer) }
@@ -189,7 +194,7 @@ public final class CardPeer {
       (answer, questionTime) = (try? Freshness.Answer(decoding: Array(payload)), nil)
       exchange.onAnswer(now)
     case .relayedQuestion:
-      (try? QuorumReadRelay.Question(decoding: Array(payload))).map { exchange.received($0, from: self) }
+      (try? QuorumReadRelay.Question(decoding: Array(payload))).map { exchange.received($0, from: self, now: now) }
     case .relayedAnswer: (try? QuorumReadRelay.Answer(decoding: Array(payload))).map { exchange.received($0, now: now) }
     }
   }
@@ -301,4 +306,6 @@ package enum CardMessage: UInt64 {
   case uses = 12
   /// Tells a suspected clone that it is isolated, and how long its log is at the sender.
   case heldBack = 13
+  /// Somebody waits for a signature. The payload is the number of nodes that may still pass the request on.
+  case voteRequest = 14
 }

@@ -15,6 +15,9 @@ package struct NodeRelease: Sendable {
   /// Whether the node stays sound when it takes over a head that its peers cannot prove from its own length (ADR 45).
   package var returnsWithoutHashes: Bool { !numbers.lexicographicallyPrecedes([0, 6]) }
 
+  /// Whether the node tells the indexers when somebody waits for a signature (ADR 63).
+  package var requestsVotes: Bool { !numbers.lexicographicallyPrecedes([0, 6]) }
+
   /// Whether the node follows a change of the indexers without a copy of its views (ADR 57).
   package var sharesViews: Bool { !numbers.lexicographicallyPrecedes([0, 6]) }
 }

@@ -17,6 +17,7 @@ extension RegistryNode {
     let removesMember = operations.contains { if case .removeWriter = $0.operation { true } else { false } }
     if removesMember { try base.orderAll() }
     let values = try operations.map { try $0.operation.encoded() }
+    if operations.contains(where: \.operation.isAwaited) { hasAwaitedAppend = true }
     return try logGate.appending(as: origin) { try base.append(values) }
   }
 
@@ -49,5 +50,16 @@ extension RegistryNode {
     }
     return RegistryFailure.missingBlock(
       "The node is still fetching or checking the view, and gets its vote only after that")
+  }
+}
+
+extension DatabaseOperation {
+  /// Whether the operation has its effect only once it is signed, or is a step of a procedure that waits for that.
+  fileprivate var isAwaited: Bool {
+    switch self {
+    case .change, .write, .edit, .mergeEdit, .program, .once, .resolve, .rewrite, .eraseReplies: false
+    case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
+    case .setSchema, .extend, .drop, .reindex, .model, .configure: true
+    }
   }
 }

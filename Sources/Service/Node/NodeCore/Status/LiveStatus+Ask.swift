@@ -31,6 +31,14 @@ extension LiveStatus {
     return (try? JSON(parsing: bytes)).map { .status(LiveStatus($0)) } ?? .none
   }
 
+  /// Tells the running node that a command waits for a signature, so that the indexers vote at once.
+  ///
+  /// The node takes every connection to its status socket for such a request. A command that asks for the status while it
+  /// waits need not call this method. If no node listens, nobody could vote anyway.
+  package static func requestVotes(directory: String) {
+    if let descriptor = connect(directory, 1), descriptor >= 0 { close(descriptor) }
+  }
+
   /// Connects to the socket beside the store.
   ///
   /// - Returns: the socket; nil when no node listens there, -1 when the node accepts no more connections.

@@ -33,6 +33,8 @@ public final class NodeDriver {
     public var acknowledging = AckTimer.Settings()
     /// The longest time that writes wait for the node's turn in the `Lockstep`; with 0 the node does not take part.
     package var writeDelayMilliseconds: UInt64 = 1_000
+    /// How long an indexer rests between rounds of votes that nobody waits for; see `VotePacer`.
+    package var voteSpacingMilliseconds: UInt64 = 100
     /// How long to wait after a failure of the store before the next attempt, in milliseconds.
     public var retryMilliseconds: UInt64 = 1_000
     /// How long to wait before the next attempt while another process writes to the store, in milliseconds.
@@ -110,6 +112,9 @@ public final class NodeDriver {
   private var question: UInt64 = 0
   /// Called when ``answers`` has changed, unless the node runs as stages.
   var onAnswer: () -> Void = {}
+  private var voteRequestFilter = VoteRequestFilter()
+  /// The ``StageNote/voteRequestCount``: in the `calls` stage its own, and in the `peers` stage the last one read.
+  private var voteRequestCount: UInt64 = 0
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
   private(set) var startTime: UInt64 = 0
@@ -428,11 +433,18 @@ public final class NodeDriver {
   private func tell(at now: UInt64) {
     noteView(at: now)
     let (own, calls) = (order?.report(), peers == nil ? nil : notes?.read(.calls))
+    if exchange(&node.hasAwaitedAppend, with: false) { noteVoteRequest(at: now) }
+    if let count = calls?.voteRequestCount, exchange(&voteRequestCount, with: count) != count {
+      cards.requestVotes(now: now)
+    }
     if let peers {
       peers.cards.noteWrites(at: now)
       peers.copies.look(at: now)
+      let needed = own ?? notedDemand(with: calls)
+      // While the indexers take turns, writes wait for their votes.
+      if needed.permit != nil { noteVoteRequest(at: now) }
       do {
-        if try !peers.serve(own ?? notedDemand(with: calls)) {
+        if try !peers.serve(needed) {
           retryTime = retryTime ?? now + settings.turnMilliseconds
         }
       } catch {
@@ -452,6 +464,7 @@ public final class NodeDriver {
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
+      mine.voteRequestCount = voteRequestCount
       mine.hasLongWork = order != nil && hasLongWork
       mine.demand =
         own ?? ReplicationDemand(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
@@ -473,6 +486,21 @@ public final class NodeDriver {
     demand = all
     all.blocks += calls?.demand?.blocks ?? []
     return all
+  }
+
+  /// Has the indexers vote at once, since somebody waits for a signature.
+  package func requestVotes(at now: UInt64) {
+    if noteVoteRequest(at: now), peers == nil { tell(at: now) }
+  }
+
+  /// Sends a request for votes, or leaves it for the next note of this stage.
+  ///
+  /// - Returns: false if a recent request still counts.
+  @discardableResult
+  private func noteVoteRequest(at now: UInt64) -> Bool {
+    guard voteRequestFilter.admits(now: now) else { return false }
+    if peers == nil { voteRequestCount += 1 } else { cards.requestVotes(now: now) }
+    return true
   }
 
   /// Sends a ``QuorumRead`` to the peers, directly or through the `peers` stage.

@@ -31,6 +31,7 @@ final class OrderPart {
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
   private var changeCount: UInt64 = 0
+  private var voteRequestCount: UInt64 = 0
   /// The announcements that the base has processed.
   private var hinted: (hints: Set<Autobase.Hint>, count: UInt64) = ([], 0)
 
@@ -132,6 +133,8 @@ final class OrderPart {
       ? peerState.hints.filter { !hinted.hints.contains($0) } : peerState.hints
     if !hints.isEmpty { try node.base.hint(hints) }
     for (writer, message) in peerState.signatures { node.base.hear(signatures: message, from: writer) }
+    let isRequested = exchange(&voteRequestCount, with: peerState.voteRequestCount) != peerState.voteRequestCount
+    if isRequested { voter.hearRequest(at: now) }
     deferral = (node.base.intake.followed != nil, nil)
     limitIntake(at: now)
     try node.base.advance()

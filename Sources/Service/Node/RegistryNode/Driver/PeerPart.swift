@@ -81,6 +81,7 @@ final class PeerPart {
     }
     introduceCards()
     cards.exchange.onCompany = { [weak self] in self?.onChange() }
+    cards.exchange.onVoteRequest = { [weak self] in self?.onChange() }
     cards.exchange.onStatement = { [weak self] in
       self?.introduceCards()
       self?.hasCardsToStore = true
@@ -111,6 +112,7 @@ final class PeerPart {
     var peerState = ReplicationState(
       hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
     peerState.signatures = cards.exchange.signatures
+    peerState.voteRequestCount = cards.exchange.voteRequestCount
     peerState.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
     if let key = key(ofView: "_system"), let length = replicator.core(discoveryKey(of: key))?.claimedLength {
       peerState.system = Checkout(key: key, length: length)

@@ -19,6 +19,8 @@ struct ReplicationState: Equatable {
   var company = Company()
   /// What connected writers have signed ahead of their logs.
   var signatures: [Fixed32: [UInt8]] = [:]
+  /// Changes when somebody has requested votes, at this node or at a peer. Encoded by ``StageNote``, not with the other fields.
+  var voteRequestCount: UInt64 = 0
 }
 
 extension ReplicationState: CompactCodable {

@@ -24,6 +24,8 @@ struct StageNote: Equatable {
   var hasLongWork = false
   /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
   var lastStepTime: UInt64 = 0
+  /// From the `calls` stage: changes when the `peers` stage is to request votes.
+  var voteRequestCount: UInt64 = 0
 }
 
 extension StageNote: CompactCodable {
@@ -64,6 +66,8 @@ extension StageNote: CompactCodable {
       writer.fixed32(key)
       writer.uint(UInt64(limit))
     }
+    writer.uint(voteRequestCount)
+    writer.uint(peerState.voteRequestCount)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -99,5 +103,8 @@ extension StageNote: CompactCodable {
       let (key, limit) = (try reader.fixed32(), try reader.uint())
       demand?.limits[key] = Int(clamping: limit)
     }
+    // The note of an earlier release ends here.
+    voteRequestCount = (try? reader.uint()) ?? 0
+    peerState.voteRequestCount = (try? reader.uint()) ?? 0
   }
 }

@@ -2,7 +2,14 @@ import Autobase
 import ByteCoding
 import Hypercore
 
-/// Decides when an indexer appends: it votes at the random times of an `Acknowledger`, or takes turns in a `Lockstep`.
+/// Decides when an indexer appends.
+///
+/// | part | decides |
+/// |---|---|
+/// | `VotePacer` | whether a vote is due at all, or the indexer rests because nobody waits. During a rest, the other parts stand still |
+/// | `Acknowledger` | at which random time to vote |
+/// | `Lockstep` | whose turn it is, once such votes make nothing final |
+/// | `VoteReserve` | whether to let a JavaScript indexer answer first |
 final class Voter {
   /// Calls may append while the node's log is shorter than `length`, or when they have waited for `delayMilliseconds`.
   struct Permit: Equatable {
@@ -10,6 +17,20 @@ final class Voter {
     let delayMilliseconds: UInt64
     /// See ``Lockstep/followed``.
     var followed: Set<Fixed32>?
+  }
+
+  /// What the heartbeat of a writer says about its part in the voting.
+  private struct Abilities {
+    /// Whether the writer sends no heartbeats, like a JavaScript node.
+    let isForeign: Bool
+    let takesTurns: Bool
+    let requestsVotes: Bool
+
+    init(_ heartbeat: NodeCard?) {
+      isForeign = heartbeat == nil
+      takesTurns = heartbeat != nil && heartbeat?.capabilities?.takesTurns != false
+      requestsVotes = NodeRelease(software: heartbeat?.software)?.requestsVotes == true
+    }
   }
 
   /// Whether calls that write are waiting for the node's turn.
@@ -24,37 +45,44 @@ final class Voter {
   private let node: RegistryNode
   private var base: Autobase { node.base }
   private let delayMilliseconds: UInt64
+  private var pacer: VotePacer
   private let acknowledger: Acknowledger
   private var lockstep: Lockstep
+  private var reserve: VoteReserve
   private var catchingUp = CatchingUp()
-  /// Until when the node's next entry is reserved for the waiting writes, which count as a vote, too. The reservation expires,
-  /// since all of those writes may be refused.
-  private var reservedTime: UInt64 = 0
-  /// A cache of whether each indexer takes turns. A stage reads heartbeats from the store, which is slow.
-  private var participation: [Fixed32: (takesTurns: Bool, expiry: UInt64)] = [:]
+  /// Until when the node's next entry is kept for the waiting writes, which count as a vote, too. The time is limited, since
+  /// all of those writes may be refused.
+  private var writesFirstEnd: UInt64 = 0
+  /// A cache, since a stage reads heartbeats from the store, which is slow.
+  private var knownAbilities: [Fixed32: (abilities: Abilities, expiry: UInt64)] = [:]
 
-  private static let reservedMilliseconds: UInt64 = 50
+  private static let writesFirstMilliseconds: UInt64 = 50
   private static let cacheMilliseconds: UInt64 = 250
 
   init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
     self.node = node
     delayMilliseconds = settings.writeDelayMilliseconds
+    pacer = VotePacer(spacingMilliseconds: settings.voteSpacingMilliseconds)
     acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     lockstep = Lockstep(
       graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)
+    reserve = VoteReserve(patienceMilliseconds: delayMilliseconds)
   }
 
   /// When to call ``vote(at:)``.
   var nextDeadline: UInt64? {
     // Checks that cannot lead to a vote would only make the acknowledger back off.
     if node.isUnconfirmed { return nil }
-    return [voteTime, lockstep.nextDeadline].compactMap(\.self).min().map { max($0, catchingUp.nextLook) }
+    let deadline = pacer.restEnd ?? [voteTime, lockstep.nextDeadline].compactMap(\.self).min()
+    return deadline.map { max($0, catchingUp.nextLook) }
   }
 
   private var voteTime: UInt64? {
-    switch lockstep.turn {
-    case .free: acknowledger.nextDeadline.map { max($0, reservedTime) }
-    case .owed, .own: max(lockstep.voteTime, reservedTime)
+    guard pacer.restEnd == nil else { return nil }
+    return switch lockstep.turn {
+    case .free: acknowledger.nextDeadline.map { max($0, writesFirstEnd, reserve.holdEnd ?? 0) }
+    case .owed: max(lockstep.voteTime, writesFirstEnd, reserve.holdEnd ?? 0)
+    case .own: max(lockstep.voteTime, writesFirstEnd)
     case .others: nil
     }
   }
@@ -66,37 +94,64 @@ final class Voter {
   /// Postpones the next vote, since more blocks will probably follow those that have just arrived.
   func bump(at now: UInt64) { acknowledger.bump(now: now) }
 
+  /// Notes that somebody waits for a signature. Call ``update(at:)`` afterwards.
+  func hearRequest(at now: UInt64) { pacer.hearRequest(now: now) }
+
   /// Updates the time of the next vote, and ``permit``. Call it after each change of the base.
   func update(at now: UInt64) throws {
+    if pacer.restEnd != nil {
+      pace(at: now)
+      guard pacer.restEnd == nil else { return }
+      // Only now is a vote due, so both parts count from here.
+      acknowledger.restart(now: now)
+      lockstep.restart()
+    }
     try acknowledger.update(now: now)
-    lockstep.update(base.indexerClocks, now: now) { takesTurns($0, now) && !isMerging($0, now) }
+    let clocks = base.indexerClocks
+    lockstep.update(clocks, now: now) { abilities(of: $0, now).takesTurns && !isMerging($0, now) }
+    // The pieces of a backlog have seen nothing of the local log, and each needs a vote.
+    reserve.update(clocks, now: now) { abilities(of: $0, now).isForeign && !isMerging($0, now) }
     base.intake.followed = lockstep.followed
+    updatePermit(at: now)
+    pace(at: now)
+    assert(pacer.restEnd == nil || permit == nil, "No write waits for an indexer that rests")
+  }
+
+  private func pace(at now: UInt64) {
+    let isFree = lockstep.turn == .free
+    pacer.update(base, now: now) {
+      // Somebody may be waiting at a member that has no way to say so.
+      !isFree || base.hasOpenEntries { $0 != node.localKey && !abilities(of: $0, now).requestsVotes }
+    }
+  }
+
+  private func updatePermit(at now: UInt64) {
     let before = permit
     switch lockstep.turn {
     case .free, .owed:
       permit = nil
       let haveTurnsEnded = before != nil
       if haveTurnsEnded { acknowledger.resume(now: now) }
-      if haveTurnsEnded || !areWritesHeld() { reserveForHeldWrites(now) }
+      if haveTurnsEnded || !areWritesHeld() { letHeldWritesGoFirst(now) }
     case .own:
       permit = Permit(
         length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
       let isNewTurn = permit?.length != before?.length
-      if isNewTurn { reserveForHeldWrites(now) }
+      if isNewTurn { letHeldWritesGoFirst(now) }
     case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: lockstep.followed)
     }
     assert(permit == nil || delayMilliseconds > 0, "A node without a write delay takes no turns")
   }
 
-  private func reserveForHeldWrites(_ now: UInt64) {
-    reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0
+  private func letHeldWritesGoFirst(_ now: UInt64) {
+    writesFirstEnd = areWritesHeld() ? now + Self.writesFirstMilliseconds : 0
   }
 
-  private func takesTurns(_ indexer: Fixed32, _ now: UInt64) -> Bool {
-    if let known = participation[indexer], now < known.expiry { return known.takesTurns }
-    let takesTurns = card(indexer).map { $0.capabilities?.takesTurns != false } ?? false
-    participation[indexer] = (takesTurns, now + Self.cacheMilliseconds)
-    return takesTurns
+  private func abilities(of writer: Fixed32, _ now: UInt64) -> Abilities {
+    if let known = knownAbilities[writer], now < known.expiry { return known.abilities }
+    let abilities = Abilities(card(writer))
+    knownAbilities[writer] = (abilities, now + Self.cacheMilliseconds)
+    return abilities
   }
 
   /// Votes if that is due and helps. Call ``update(at:)`` before and after.

@@ -135,6 +135,8 @@ final class WaitQueue {
     let rule = rule(for: entry, at: entry.since)
     if let action = cutOff(request, by: rule, at: entry.since) { return action }
     entries.append(entry)
+    // The question of a quorum read requests votes by itself, and a long poll waits by choice.
+    if case .signature = wait { driver.requestVotes(at: entry.since) }
     return nil
   }
 

@@ -1,0 +1,83 @@
+import AutobaseOrder
+package import ByteCoding
+
+/// Lets an indexer rest between rounds of votes, while nobody waits for a signature
+/// (docs/internals/adr/0063-votes-on-demand.md).
+///
+/// A *round* begins with the entries that the indexer knows at that moment, and ends when those entries are final and signed.
+/// During a round, the indexer votes by the usual rules. The next round begins when values are open again, but no sooner than
+/// the spacing after that end. So a value that follows a pause gets its votes at once, and a stream of values gets a few votes
+/// for each spacing. The indexers see a round end at about the same time, which keeps their rests in step without a message.
+///
+/// A *request* says that somebody waits. It ends the rest, and for a short time none begins.
+package struct VotePacer {
+  /// How long a request counts. The request may overtake the entries that it is about, and a caller that has waited once
+  /// will probably wait again.
+  package static let requestMilliseconds: UInt64 = 150
+
+  private enum Phase {
+    /// No round runs, since no value is open or a request counts.
+    case unpaced
+    case round(SigningGoal)
+    /// Values are open, and wait for the next round.
+    case resting
+  }
+
+  private let spacingMilliseconds: UInt64
+  private var phase = Phase.unpaced
+  /// The earliest time for the next round.
+  private var nextRoundTime: UInt64 = 0
+  /// When the last request stops counting.
+  private var requestEnd: UInt64 = 0
+
+  /// - Parameter spacingMilliseconds: the length of a rest; 0 for none.
+  package init(spacingMilliseconds: UInt64) { self.spacingMilliseconds = spacingMilliseconds }
+
+  /// When the indexer's rest ends; nil while it does not rest.
+  package var restEnd: UInt64? { if case .resting = phase { nextRoundTime } else { nil } }
+
+  /// Notes that somebody waits for a signature. Call ``update(_:now:isUrgent:)`` afterwards.
+  package mutating func hearRequest(now: UInt64) { requestEnd = now + Self.requestMilliseconds }
+
+  /// Ends or begins a round or a rest. Call it after each change of the base, and at ``restEnd``.
+  ///
+  /// - Parameter isUrgent: whether the owner has a reason of its own against a rest.
+  package mutating func update(_ base: Autobase, now: UInt64, isUrgent: () -> Bool) {
+    defer { assert(restEnd ?? .max > now, "A rest that has ended would wake the node without end") }
+    guard spacingMilliseconds > 0, base.isIndexer, now >= requestEnd else {
+      phase = .unpaced
+      return
+    }
+    if case .round(var goal) = phase {
+      // A goal that cannot be judged, because blocks are missing, keeps the round open. That costs only votes.
+      let isReached = (try? goal.isReached(by: base)) == true
+      guard isReached else {
+        phase = .round(goal)
+        return
+      }
+      nextRoundTime = now + spacingMilliseconds
+    }
+    if !base.hasOpenValues {
+      phase = .unpaced
+    } else if now < nextRoundTime, !base.hasUrgentVotes, !isUrgent() {
+      phase = .resting
+    } else {
+      phase = .round(SigningGoal(base.info.heads))
+    }
+  }
+}
+
+extension Autobase {
+  /// Whether the base is in a procedure that takes several rounds of votes, each of which a rest would prolong.
+  fileprivate var hasUrgentVotes: Bool {
+    let areIndexersChanging = !info.indexers.lazy.map(\.key).elementsEqual(
+      linearizer.consensus.indexers.lazy.map(\.key))
+    let isMergingBacklog = !intake.limits.isEmpty
+    return areIndexersChanging || isMergingBacklog || owesLinkToNewCore
+  }
+
+  /// Whether a writer that passes the test has entries in the graph that are not final.
+  package func hasOpenEntries(ofWriterWhere isMeant: (Fixed32) -> Bool) -> Bool {
+    readers.all.contains { $0.window.length > $0.window.offset && isMeant($0.key) }
+  }
+}

@@ -1,0 +1,141 @@
+import Autobase
+import CompactEncoding
+import Corestore
+import Hypercore
+import Registry
+import RegistryNode
+import Testing
+
+/// When indexers vote at once, and when they rest (ADR 63). Clock and network are simulated, so the counts are exact.
+@Suite struct VotesOnDemandTests {
+  private let cluster = MemoryCluster(seed: 124)
+  private var first: MemoryCluster.Member { cluster.members[0] }
+
+  /// Makes a cluster of indexers, and lets it come to rest.
+  private func found(_ count: Int = 3, lastSoftware: String? = nil) throws {
+    for number in 1...count {
+      if number == count, let lastSoftware { cluster.software = lastSoftware }
+      try cluster.add()
+    }
+    cluster.connectAll()
+    for member in cluster.members.dropFirst() {
+      try first.node.base.append(RegistryOperation.addWriter(WriterKey(try #require(member.node.localKey))).encoded())
+      first.driver.committed(at: cluster.now)
+      try #require(try cluster.run { member.node.base.isIndexer })
+    }
+    try cluster.run(10_000)
+  }
+
+  private func put(_ name: String, at member: MemoryCluster.Member? = nil) throws {
+    let member = member ?? first
+    try member.put(name)
+    member.driver.committed(at: cluster.now)
+    try cluster.run(0)
+  }
+
+  /// Makes a put that ends a round, and a second one, for which the indexers rest.
+  private func beginRest() throws {
+    try put("first")
+    try #require(try isAllSigned())
+    try cluster.run(1)
+    try put("second")
+    try #require(try !isAllSigned())
+  }
+
+  private func isAllSigned() throws -> Bool {
+    try cluster.members.allSatisfy { try $0.status().signedLength == $0.status().viewLength }
+  }
+
+  private var entryCount: UInt64 { cluster.members.reduce(0) { $0 + ($1.node.base.local?.length ?? 0) } }
+
+  private func ask(_ method: String, at member: MemoryCluster.Member) -> RequestScheduler {
+    let service = RegistryService(member.node, rights: RegistryRights(unnamedWriters: .all))
+    let calls = RequestScheduler(member.drivers.last ?? member.driver, service, writeMilliseconds: 1_000) { [cluster] in
+      cluster.now
+    }
+    var call = RegistryService.Call(right: .read, method: method, value: [])
+    call.state = CallState()
+    calls.answer([calls.request(call, reply: { _ in }, resubmit: {})])
+    calls.expire()
+    return calls
+  }
+
+  @Test(arguments: [3, 5]) func aStreamOfPutsNeedsFewVotesAndIsSignedSoon(count: Int) throws {
+    try found(count)
+    cluster.latencyMilliseconds = 1
+    let before = entryCount
+    var lengths: [UInt64] = []
+    for number in 0..<200 {
+      try put("entry \(number)")
+      lengths.append(try first.status().viewLength)
+      try cluster.run(2)
+      // 150 ms are the rest and two rounds.
+      if number >= 75 { #expect(try first.status().signedLength >= lengths[number - 75]) }
+    }
+    try cluster.run(150)
+    #expect(try isAllSigned())
+    #expect(entryCount - before <= 260)
+  }
+
+  @Test func aPutAfterAPauseIsSignedAtOnceAndTheNextAfterTheRest() throws {
+    try found()
+    try beginRest()
+    try cluster.run(98)
+    #expect(try !isAllSigned())
+    try cluster.run(1)
+    #expect(try isAllSigned())
+    try cluster.run(100)
+    try put("third")
+    #expect(try isAllSigned())
+  }
+
+  @Test(arguments: 0..<3) func aCallerThatWaitsEndsTheRest(node: Int) throws {
+    try found()
+    try beginRest()
+    let calls = ask("wait-signed", at: cluster.members[node])
+    #expect(calls.waitingCount == 1)
+    try cluster.run(0)
+    #expect(try isAllSigned())
+    // The caller's next put needs no new request.
+    try put("third")
+    #expect(try isAllSigned())
+  }
+
+  @Test func aFreshReadEndsTheRest() throws {
+    try found()
+    try beginRest()
+    try withExtendedLifetime(ask(CallOptions(.fresh).method("status"), at: cluster.members[2])) { try cluster.run(0) }
+    #expect(try isAllSigned())
+  }
+
+  @Test func theRequestOfAReadReplicaReachesIndexersThatAreNotItsPeers() throws {
+    try found()
+    let replica = try cluster.add()
+    cluster.connect(3, 0)
+    try cluster.run(10_000)
+    try beginRest()
+    try withExtendedLifetime(ask("wait-signed", at: replica)) { try cluster.run(0) }
+    #expect(try isAllSigned())
+  }
+
+  @Test func aChangeOfTheMembersEndsTheRest() throws {
+    try found()
+    try beginRest()
+    let gate = FeatureGate(first.node)
+    try first.node.append([gate.admit(.addPlainWriter([UInt8](repeating: 7, count: 32)))], as: .caller)
+    first.driver.committed(at: cluster.now)
+    try cluster.run(0)
+    #expect(!first.node.base.hasOpenValues)
+  }
+
+  @Test func theEntriesOfAnEarlierReleaseAreAnsweredAtOnce() throws {
+    try found(lastSoftware: "hypertools 0.5.0")
+    let before = cluster.members.prefix(2).map { $0.node.base.local?.length ?? 0 }
+    for number in 0..<10 {
+      try put("entry \(number)", at: cluster.members[2])
+      #expect(try isAllSigned())
+      try cluster.run(2)
+    }
+    #expect(zip(cluster.members, before).allSatisfy { $0.node.base.local?.length ?? 0 >= $1 + 10 })
+  }
+}
