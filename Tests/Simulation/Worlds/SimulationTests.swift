@@ -51,6 +51,19 @@ import Glibc
     }
   }
 
+  @Test func theOperatorRunsTheRealPlans() throws {
+    let counts = try World(WorldSettings(seed: 3, minutes: 1.5, faults: [.loss, .quorum, .partition])).run().faultCounts
+    for name in ["recover-quorum", "rotate", "background"] {
+      #expect(counts.contains { $0.hasPrefix(name + ":") }, "\(counts)")
+    }
+  }
+
+  @Test func aForeignIndexerFallsSilentOnlyIfVotesCross() throws {
+    #expect(throws: Never.self, "scripts/simulate --mixed --seed 1") { try MixedWorld(seed: 1).run() }
+    let violation = #expect(throws: (any Error).self) { try MixedWorld(seed: 1, writeDelay: 0).run() }
+    #expect(violation.map { "\($0)".contains("puts are signed") } == true)
+  }
+
   // MARK: With HYPERTOOLS_LONG
 
   @Test(.enabled(if: isLong), arguments: 1000...1060 as ClosedRange<UInt64>)

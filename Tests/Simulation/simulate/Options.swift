@@ -6,19 +6,24 @@ struct Options {
   var seeds: ClosedRange<UInt64> = 1...1
   var isTraced = false
   var isSteady = false
+  var isMixed = false
 
   struct Wrong: Error {
     let text: String
   }
 
   mutating func parse(_ words: [String]) throws(Wrong) {
-    if words.contains("--steady") {
-      (isSteady, settings.minutes) = (true, 0.15)
-      if let other = words.first(where: { ["--nodes", "--dht", "--faults", "--sync", "--drop-hashes"].contains($0) }) {
-        throw Wrong(text: "with --steady, the seed decides instead of \(other)")
+    let kinds = ["--steady", "--mixed"]
+    if let kind = words.first(where: kinds.contains) {
+      isSteady = kind == "--steady"
+      isMixed = kind == "--mixed"
+      settings.minutes = 0.15
+      let decided = ["--nodes", "--dht", "--faults", "--sync", "--drop-hashes"] + kinds.filter { $0 != kind }
+      if let other = words.first(where: decided.contains) {
+        throw Wrong(text: "with \(kind), the seed decides instead of \(other)")
       }
     }
-    var rest = words.filter { $0 != "--steady" }[...]
+    var rest = words.filter { !kinds.contains($0) }[...]
     while let option = rest.popFirst() {
       if option == "--trace" {
         isTraced = true

@@ -22,10 +22,11 @@ import Glibc
     var settings = options.settings
     settings.seed = seed
     let steady = options.isSteady ? SteadyWorld(seed: seed, minutes: settings.minutes) : nil
-    let world = steady?.world ?? World(settings)
+    let mixed = options.isMixed ? MixedWorld(seed: seed) : nil
+    let world = steady?.world ?? mixed?.world ?? World(settings)
     if options.isTraced { world.onEvent = { say($0 + "\n") } }
     do {
-      let report = try steady?.run() ?? world.run().description
+      let report = try steady?.run() ?? mixed?.run() ?? world.run().description
       print("seed \(seed): \(report)")
       fflush(nil)
       return true
@@ -33,7 +34,9 @@ import Glibc
       print("seed \(seed): FAILED: \(error)")
       fflush(nil)
       say("The newest events:\n" + world.recentEvents.map { "  \($0)\n" }.joined())
-      let arguments = steady == nil ? settings.arguments : "--steady --seed \(seed) --minutes \(settings.minutes)"
+      var arguments = settings.arguments
+      if steady != nil { arguments = "--steady --seed \(seed) --minutes \(settings.minutes)" }
+      if mixed != nil { arguments = "--mixed --seed \(seed)" }
       say("Repeat it with: scripts/simulate \(arguments) --trace\n")
       return false
     }

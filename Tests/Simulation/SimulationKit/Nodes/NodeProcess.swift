@@ -42,6 +42,10 @@ final class NodeProcess {
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
     settings.acknowledging.intervalMilliseconds = owner.world.definition == nil ? 200 : 10
     if owner.world.nonParticipant == owner.index { settings.writeDelayMilliseconds = 0 }
+    if let interval = owner.world.ackInterval { settings.acknowledging.intervalMilliseconds = interval }
+    if let delay = owner.world.writeDelay { settings.writeDelayMilliseconds = delay }
+    // Without a timer, the driver casts no votes of its own.
+    if owner.world.foreigner == owner.index { settings.acknowledging.intervalMilliseconds = 0 }
     settings.name = NodeName(nearest: owner.name)
     settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)
@@ -191,9 +195,11 @@ final class NodeProcess {
     let (key, pass) = (connection.remote.publicKey, assembly.admit(connection.remote.publicKey, close: close))
     connection.pass = pass
     // The heartbeat channel opens first, so that the peer can isolate this node before it opens a log.
-    connection.cards = driver.cards.attach(
-      connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: key,
-      isStranger: !pass.isAdmitted)
+    if owner.world.foreigner != owner.index {
+      connection.cards = driver.cards.attach(
+        connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: key,
+        isStranger: !pass.isAdmitted)
+    }
     connection.cards?.disconnect = close
     if pass.isAdmitted {
       connection.stream = replicator.attach(

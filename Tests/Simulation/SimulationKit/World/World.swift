@@ -31,10 +31,15 @@ public final class World {
   var definition: Definition?
   /// The index of a node that takes no turns.
   var nonParticipant: Int?
+  /// The index of a node that has only the reference's rules: see ``MixedWorld``.
+  var foreigner: Int?
+  /// `--ack-interval` and `--write-delay` of all nodes, in milliseconds; nil for the usual values of this kind of world.
+  var ackInterval: UInt64?
+  var writeDelay: UInt64?
   /// False takes a guard out, to show that worlds notice: a machine that is rolled back then seems not to have rebooted.
   package var noticesReboots = true
   /// Every fourth registry whose nodes connect by address is private.
-  var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil }
+  var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil && foreigner == nil }
   /// The rights that the operator has given at all nodes.
   let rights = Rights(RegistryRights(unnamedWriters: .all, administrators: [Fixed32()]))
   var generator: SeededGenerator
@@ -216,7 +221,7 @@ public final class World {
   /// The time limit to agree after the last fault.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
-  var timersPerSecond: Int { definition == nil ? 100 : 500 }
+  var timersPerSecond: Int { definition == nil && ackInterval == nil ? 100 : 500 }
 
   /// Runs until a condition is met; otherwise throws a violation after the given time.
   ///
