@@ -112,6 +112,8 @@ final class MemoryCluster {
 
   /// The release that the nodes name which start from now on.
   var software = "hypertools"
+  /// The `--ack-interval` of the nodes that start from now on.
+  var ackIntervalMilliseconds: UInt64 = 10
 
   init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
@@ -164,7 +166,7 @@ final class MemoryCluster {
 
   private func driver(of node: RegistryNode, name: String, notes: StageNotes?) -> NodeDriver {
     var settings = NodeDriver.Settings()
-    settings.acknowledging.intervalMilliseconds = 10
+    settings.acknowledging.intervalMilliseconds = ackIntervalMilliseconds
     settings.software = software
     settings.name = NodeName(nearest: name)
     return NodeDriver(

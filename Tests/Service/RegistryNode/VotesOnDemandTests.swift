@@ -3,8 +3,9 @@ import CompactEncoding
 import Corestore
 import Hypercore
 import Registry
-import RegistryNode
 import Testing
+
+@testable import RegistryNode
 
 /// When indexers vote at once, and when they rest (ADR 63). Clock and network are simulated, so the counts are exact.
 @Suite struct VotesOnDemandTests {
@@ -75,6 +76,39 @@ import Testing
     try cluster.run(150)
     #expect(try isAllSigned())
     #expect(entryCount - before <= 260)
+  }
+
+  /// Such rounds outlast the grace of the turns, as they do on a slow disk.
+  @Test(arguments: [8, 25]) func indexersRestAlsoWhenRoundsAreSlow(latency: UInt64) throws {
+    try found()
+    cluster.latencyMilliseconds = latency
+    let before = entryCount
+    var putCount: UInt64 = 0
+    for _ in 0..<300 {
+      if !first.driver.holdsWrites(at: cluster.now) {
+        first.driver.releaseWrites()
+        try put("entry \(putCount)")
+        putCount += 1
+      }
+      try cluster.run(4)
+    }
+    try cluster.run(1_000)
+    #expect(try isAllSigned())
+    #expect(putCount >= 150, "The turns hold back at most half of the puts")
+    #expect(entryCount - before <= putCount * 3 / 2)
+  }
+
+  @Test func requestsDoNotPostponeAVoteThatIsDueLater() throws {
+    cluster.ackIntervalMilliseconds = 1_000
+    try found()
+    try cluster.stop(2)
+    try put("entry")
+    let isLogged = { [first] in try RegistryNode(first.node.store).base.status().wait == .nothing }
+    for _ in 0..<200 where try !isLogged() {
+      first.driver.requestVotes(at: cluster.now)
+      try cluster.run(50)
+    }
+    #expect(try isLogged())
   }
 
   @Test func aPutAfterAPauseIsSignedAtOnceAndTheNextAfterTheRest() throws {

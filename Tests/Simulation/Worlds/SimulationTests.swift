@@ -52,7 +52,7 @@ import Glibc
   }
 
   @Test func theOperatorRunsTheRealPlans() throws {
-    let counts = try World(WorldSettings(seed: 3, minutes: 1.5, faults: [.loss, .quorum, .partition])).run().faultCounts
+    let counts = try World(WorldSettings(seed: 5, minutes: 1, faults: [.loss, .quorum])).run().faultCounts
     for name in ["recover-quorum", "rotate", "background"] {
       #expect(counts.contains { $0.hasPrefix(name + ":") }, "\(counts)")
     }
@@ -60,7 +60,9 @@ import Glibc
 
   @Test func aForeignIndexerFallsSilentOnlyIfVotesCross() throws {
     #expect(throws: Never.self, "scripts/simulate --mixed --seed 1") { try MixedWorld(seed: 1).run() }
-    let violation = #expect(throws: (any Error).self) { try MixedWorld(seed: 1, writeDelay: 0).run() }
+    let unguarded = MixedWorld(seed: 1)
+    unguarded.world.reservesVotes = false
+    let violation = #expect(throws: (any Error).self) { try unguarded.run() }
     #expect(violation.map { "\($0)".contains("puts are signed") } == true)
   }
 

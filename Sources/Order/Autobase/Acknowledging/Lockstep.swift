@@ -71,6 +71,9 @@ package struct Lockstep {
   /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
   package var voteTime: UInt64 { takenTime + max(takenCount, Self.promptTurnCount) - Self.promptTurnCount }
 
+  /// Whether the turns go on because several indexers have open values, or just had.
+  package func isContended(now: UInt64) -> Bool { now < contentionEnd }
+
   /// Counts the grace, and the patience for each indexer, from the next update. Call it after a rest of a ``VotePacer``, during
   /// which no vote was due.
   package mutating func restart() { last = nil }
@@ -95,10 +98,10 @@ package struct Lockstep {
     guard clocks.hasOpenValues else { return }
 
     // While several indexers have open values, their next values would cross again, so the turns go on.
-    let wasTakingTurns = before == .own || before == .others || now < contentionEnd
-    let isContended = wasTakingTurns && clocks.indexers.count { $0.oldestOpenValue != nil } >= 2
-    if isContended { contentionEnd = now + Self.lingerMilliseconds }
-    let continues = now < contentionEnd
+    let wasTakingTurns = before == .own || before == .others || isContended(now: now)
+    let haveSeveralValues = wasTakingTurns && clocks.indexers.count { $0.oldestOpenValue != nil } >= 2
+    if haveSeveralValues { contentionEnd = now + Self.lingerMilliseconds }
+    let continues = isContended(now: now)
     let graceEnd = progressTime + graceMilliseconds
     guard continues || now >= graceEnd else {
       nextDeadline = graceEnd
@@ -107,7 +110,7 @@ package struct Lockstep {
 
     quietTimes = quietTimes.filter { now < $0.value + patienceMilliseconds }
     nextDeadline = quietTimes.values.min().map { $0 + patienceMilliseconds }
-    if continues, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
+    if continues, !haveSeveralValues { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
     chooseTurn(clocks, continues: continues, now: now, takesTurns: takesTurns)
   }
 

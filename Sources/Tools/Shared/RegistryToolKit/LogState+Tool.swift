@@ -8,11 +8,12 @@ extension LogState {
   ///
   /// - Parameter store: the node's store, opened only for reading.
   package static func awaitConfirmation(in store: Corestore) {
-    let end = ContinuousClock.now + .milliseconds(callerWaitMilliseconds)
+    // The wait begins anew with each stage that starts, but must end beside a node that keeps restarting.
+    let end = ContinuousClock.now + .milliseconds(3 * callerWaitMilliseconds)
     while ContinuousClock.now < end {
       // If the store cannot be read, the command reports that itself. Only the log's gate decides about its append.
-      let state = try? store.read { try RegistryNode(store).logState }
-      guard state == .unconfirmed else { return }
+      let decision = try? store.read { try RegistryNode(store).decision(for: .caller) }
+      guard decision == .wait else { return }
       usleep(50_000)
     }
   }

@@ -10,16 +10,13 @@ package final class MixedWorld {
   private var generator: SeededGenerator
 
   private static let burstCount = 12
-  /// The `ackInterval` of the workshop, and of the tools.
+  /// The `ackInterval` of the workshop.
   private static let intervalMilliseconds: UInt64 = 10
 
-  /// - Parameter writeDelay: 0 takes out all that our nodes do for a foreign indexer, to show that these worlds notice.
-  package init(seed: UInt64, writeDelay: UInt64? = nil) {
+  package init(seed: UInt64) {
     generator = SeededGenerator(seed: seed)
     world = World(WorldSettings(seed: seed, minutes: 0, faults: [], syncsEachCommit: true))
     world.foreigner = 1 + Int(seed % 2)
-    world.ackInterval = Self.intervalMilliseconds
-    world.writeDelay = writeDelay
   }
 
   /// - Returns: one line about the run.

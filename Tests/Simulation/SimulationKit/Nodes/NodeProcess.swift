@@ -40,10 +40,10 @@ final class NodeProcess {
     node.run = owner.run
     var settings = NodeDriver.Settings()
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
-    settings.acknowledging.intervalMilliseconds = owner.world.definition == nil ? 200 : 10
+    let isTimed = owner.world.definition != nil || owner.world.foreigner != nil
+    settings.acknowledging.intervalMilliseconds = isTimed ? 10 : 200
     if owner.world.nonParticipant == owner.index { settings.writeDelayMilliseconds = 0 }
-    if let interval = owner.world.ackInterval { settings.acknowledging.intervalMilliseconds = interval }
-    if let delay = owner.world.writeDelay { settings.writeDelayMilliseconds = delay }
+    if !owner.world.reservesVotes { settings.voteReserveMilliseconds = 0 }
     // Without a timer, the driver casts no votes of its own.
     if owner.world.foreigner == owner.index { settings.acknowledging.intervalMilliseconds = 0 }
     settings.name = NodeName(nearest: owner.name)

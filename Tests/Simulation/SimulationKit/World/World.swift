@@ -33,9 +33,8 @@ public final class World {
   var nonParticipant: Int?
   /// The index of a node that has only the reference's rules: see ``MixedWorld``.
   var foreigner: Int?
-  /// `--ack-interval` and `--write-delay` of all nodes, in milliseconds; nil for the usual values of this kind of world.
-  var ackInterval: UInt64?
-  var writeDelay: UInt64?
+  /// False takes a guard out, to show that worlds notice: votes then cross those of that node.
+  package var reservesVotes = true
   /// False takes a guard out, to show that worlds notice: a machine that is rolled back then seems not to have rebooted.
   package var noticesReboots = true
   /// Every fourth registry whose nodes connect by address is private.
@@ -221,7 +220,7 @@ public final class World {
   /// The time limit to agree after the last fault.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
-  var timersPerSecond: Int { definition == nil && ackInterval == nil ? 100 : 500 }
+  var timersPerSecond: Int { definition == nil && foreigner == nil ? 100 : 500 }
 
   /// Runs until a condition is met; otherwise throws a violation after the given time.
   ///

@@ -21,6 +21,11 @@ package struct RefusedClone: Error, CustomStringConvertible {
     guard file >= 0 else { return }
     fsync(file)
     close(file)
+    // The file's name survives a power cut only once the folder is synced, too.
+    let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    guard folder >= 0 else { return }
+    fsync(folder)
+    close(folder)
   }
 
   /// Removes the marker file.

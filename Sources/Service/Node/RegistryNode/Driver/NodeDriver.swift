@@ -35,6 +35,8 @@ public final class NodeDriver {
     package var writeDelayMilliseconds: UInt64 = 1_000
     /// How long an indexer rests between rounds of votes that nobody waits for; see `VotePacer`.
     package var voteSpacingMilliseconds: UInt64 = 100
+    /// How long an indexer lets a JavaScript indexer answer first; see `VoteReserve`.
+    package var voteReserveMilliseconds: UInt64 = 1_000
     /// How long to wait after a failure of the store before the next attempt, in milliseconds.
     public var retryMilliseconds: UInt64 = 1_000
     /// How long to wait before the next attempt while another process writes to the store, in milliseconds.
@@ -113,7 +115,7 @@ public final class NodeDriver {
   /// Called when ``answers`` has changed, unless the node runs as stages.
   var onAnswer: () -> Void = {}
   private var voteRequestFilter = VoteRequestFilter()
-  /// The ``StageNote/voteRequestCount``: in the `calls` stage its own, and in the `peers` stage the last one read.
+  /// The ``StageNote/voteRequestCount``: the stage's own, but in the `peers` stage the sum of the last ones read.
   private var voteRequestCount: UInt64 = 0
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
@@ -128,6 +130,8 @@ public final class NodeDriver {
   private var followedGeneration: UInt64?
   /// Whether blocks of other writers were stored since the base was last brought up to date.
   private var hasStored = false
+  /// Whether somebody has requested votes since then.
+  private var hasVoteRequest = false
 
   /// Creates a driver. It does nothing before ``start(at:)``.
   ///
@@ -210,6 +214,7 @@ public final class NodeDriver {
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
     peers?.onRejection = { [unowned self] in onRejection?($0) }
     peers?.onChange = { [unowned self] in didStore() }
+    cards.onVoteRequest = { [unowned self] in didHearVoteRequest() }
     cards.onAnswer = { [unowned self] in notes == nil ? onAnswer() : tell(at: $0) }
     // A stage stores what arrives at once, since nothing follows from it in the same process.
     if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
@@ -231,11 +236,18 @@ public final class NodeDriver {
     onStored?()
   }
 
-  /// Brings the base up to date after blocks of other writers were stored.
+  private func didHearVoteRequest() {
+    hasVoteRequest = true
+    onStored?()
+  }
+
+  /// Brings the base up to date after blocks of other writers were stored, or votes were requested.
   public func received(at now: UInt64) {
-    guard hasStored else { return }
+    guard hasStored || hasVoteRequest else { return }
+    // Only blocks postpone a vote. If requests did, a command that keeps asking would keep the vote away.
+    if hasStored { order?.voter.bump(at: now) }
     hasStored = false
-    order?.voter.bump(at: now)
+    hasVoteRequest = false
     advance(at: now) { [self] work in
       if replicator.hasArrivals, (try? replicator.storeArrivals(with: work)) != nil { return true }
       replicator.flush()
@@ -432,19 +444,18 @@ public final class NodeDriver {
   /// Passes the ``ReplicationDemand`` to the ``PeerPart``, in this process or another. A stage also writes its note.
   private func tell(at now: UInt64) {
     noteView(at: now)
-    let (own, calls) = (order?.report(), peers == nil ? nil : notes?.read(.calls))
-    if exchange(&node.hasAwaitedAppend, with: false) { noteVoteRequest(at: now) }
-    if let count = calls?.voteRequestCount, exchange(&voteRequestCount, with: count) != count {
-      cards.requestVotes(now: now)
-    }
+    let own = order?.report()
+    // Only the `peers` stage acts on these notes here.
+    let calls = peers == nil ? nil : notes?.read(.calls)
+    let ordering = peers == nil ? nil : notes?.read(.order)
+    let hasAwaitedAppend = exchange(&node.hasAwaitedAppend, with: false)
+    if hasAwaitedAppend || order?.voter.needsAllVotes(at: now) == true { noteVoteRequest(at: now) }
+    if peers != nil { passOnVoteRequests(in: [calls, ordering], at: now) }
     if let peers {
       peers.cards.noteWrites(at: now)
       peers.copies.look(at: now)
-      let needed = own ?? notedDemand(with: calls)
-      // While the indexers take turns, writes wait for their votes.
-      if needed.permit != nil { noteVoteRequest(at: now) }
       do {
-        if try !peers.serve(needed) {
+        if try !peers.serve(own ?? notedDemand(ofOrder: ordering, ofCalls: calls)) {
           retryTime = retryTime ?? now + settings.turnMilliseconds
         }
       } catch {
@@ -479,10 +490,10 @@ public final class NodeDriver {
 
   /// The demand in the notes of the other stages. Until the `order` stage has written one, the logs that the stored
   /// state needs.
-  private func notedDemand(with calls: StageNote?) -> ReplicationDemand {
+  private func notedDemand(ofOrder ordering: StageNote?, ofCalls calls: StageNote?) -> ReplicationDemand {
     let base = node.base
     var all =
-      notes?.read(.order)?.demand ?? demand ?? ReplicationDemand(cores: (try? base.reading { base.wantedCores }) ?? [])
+      ordering?.demand ?? demand ?? ReplicationDemand(cores: (try? base.reading { base.wantedCores }) ?? [])
     demand = all
     all.blocks += calls?.demand?.blocks ?? []
     return all
@@ -501,6 +512,12 @@ public final class NodeDriver {
     guard voteRequestFilter.admits(now: now) else { return false }
     if peers == nil { voteRequestCount += 1 } else { cards.requestVotes(now: now) }
     return true
+  }
+
+  /// Sends the requests for votes that the other stages have left in their notes since the last call.
+  private func passOnVoteRequests(in others: [StageNote?], at now: UInt64) {
+    let count = others.reduce(0) { $0 &+ ($1?.voteRequestCount ?? 0) }
+    if exchange(&voteRequestCount, with: count) != count { cards.requestVotes(now: now) }
   }
 
   /// Sends a ``QuorumRead`` to the peers, directly or through the `peers` stage.

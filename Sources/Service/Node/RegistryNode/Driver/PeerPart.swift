@@ -81,7 +81,6 @@ final class PeerPart {
     }
     introduceCards()
     cards.exchange.onCompany = { [weak self] in self?.onChange() }
-    cards.exchange.onVoteRequest = { [weak self] in self?.onChange() }
     cards.exchange.onStatement = { [weak self] in
       self?.introduceCards()
       self?.hasCardsToStore = true

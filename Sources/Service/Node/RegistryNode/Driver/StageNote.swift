@@ -24,7 +24,7 @@ struct StageNote: Equatable {
   var hasLongWork = false
   /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
   var lastStepTime: UInt64 = 0
-  /// From the `calls` stage: changes when the `peers` stage is to request votes.
+  /// From the `calls` and `order` stages: changes when the `peers` stage is to request votes.
   var voteRequestCount: UInt64 = 0
 }
 

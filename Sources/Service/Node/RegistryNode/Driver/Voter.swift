@@ -6,7 +6,7 @@ import Hypercore
 ///
 /// | part | decides |
 /// |---|---|
-/// | `VotePacer` | whether a vote is due at all, or the indexer rests because nobody waits. During a rest, the other parts stand still |
+/// | `VotePacer` | whether a vote is due at all, or the indexer rests because nobody waits |
 /// | `Acknowledger` | at which random time to vote |
 /// | `Lockstep` | whose turn it is, once such votes make nothing final |
 /// | `VoteReserve` | whether to let a JavaScript indexer answer first |
@@ -66,14 +66,14 @@ final class Voter {
     acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     lockstep = Lockstep(
       graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)
-    reserve = VoteReserve(patienceMilliseconds: delayMilliseconds)
+    reserve = VoteReserve(patienceMilliseconds: settings.voteReserveMilliseconds)
   }
 
   /// When to call ``vote(at:)``.
   var nextDeadline: UInt64? {
     // Checks that cannot lead to a vote would only make the acknowledger back off.
     if node.isUnconfirmed { return nil }
-    let deadline = pacer.restEnd ?? [voteTime, lockstep.nextDeadline].compactMap(\.self).min()
+    let deadline = [voteTime, lockstep.nextDeadline, pacer.restEnd].compactMap(\.self).min()
     return deadline.map { max($0, catchingUp.nextLook) }
   }
 
@@ -97,31 +97,41 @@ final class Voter {
   /// Notes that somebody waits for a signature. Call ``update(at:)`` afterwards.
   func hearRequest(at now: UInt64) { pacer.hearRequest(now: now) }
 
+  /// Whether the indexers take turns because several of them write. Writes then wait for the votes of all indexers, also of
+  /// those that have not noticed the turns.
+  func needsAllVotes(at now: UInt64) -> Bool { permit != nil && lockstep.isContended(now: now) }
+
   /// Updates the time of the next vote, and ``permit``. Call it after each change of the base.
   func update(at now: UInt64) throws {
+    defer { assert(pacer.restEnd == nil || permit == nil, "No write waits for an indexer that rests") }
     if pacer.restEnd != nil {
+      // The votes of the last round may have crossed. The other indexers then see a stuck value, and begin to take turns.
+      updateTurns(at: now)
       pace(at: now)
       guard pacer.restEnd == nil else { return }
-      // Only now is a vote due, so both parts count from here.
+      // Only now is a vote due, so the checks and the grace count from here.
       acknowledger.restart(now: now)
-      lockstep.restart()
+      if permit == nil { lockstep.restart() }
     }
     try acknowledger.update(now: now)
+    updateTurns(at: now)
+    pace(at: now)
+  }
+
+  private func updateTurns(at now: UInt64) {
     let clocks = base.indexerClocks
     lockstep.update(clocks, now: now) { abilities(of: $0, now).takesTurns && !isMerging($0, now) }
     // The pieces of a backlog have seen nothing of the local log, and each needs a vote.
     reserve.update(clocks, now: now) { abilities(of: $0, now).isForeign && !isMerging($0, now) }
     base.intake.followed = lockstep.followed
     updatePermit(at: now)
-    pace(at: now)
-    assert(pacer.restEnd == nil || permit == nil, "No write waits for an indexer that rests")
   }
 
   private func pace(at now: UInt64) {
-    let isFree = lockstep.turn == .free
     pacer.update(base, now: now) {
+      let isTakingTurns = permit != nil
       // Somebody may be waiting at a member that has no way to say so.
-      !isFree || base.hasOpenEntries { $0 != node.localKey && !abilities(of: $0, now).requestsVotes }
+      return isTakingTurns || base.hasOpenEntries { $0 != node.localKey && !abilities(of: $0, now).requestsVotes }
     }
   }
 
