@@ -113,8 +113,7 @@ extension Batch {
     left.keys.append(parent.keys.remove(at: index))
     left.keys.append(contentsOf: right.keys)
     left.children.append(contentsOf: right.children)
-    parent.children[index + 1].loaded?.sequence = 0
-    parent.children.remove(at: index + 1)
+    numbering.drop(parent.children.remove(at: index + 1))
     parent.isChanged = true
   }
 

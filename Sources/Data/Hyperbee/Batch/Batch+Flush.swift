@@ -19,42 +19,23 @@ extension Batch {
       throw BeeError.logChanged(
         expectedLength: base, foundLength: log.length, expectedEpoch: tree.epoch, foundEpoch: log.epoch)
     }
-    var encoder = BlockEncoder()
     var blocks: [[UInt8]] = []
     blocks.reserveCapacity(pending.count)
-    for i in pending.indices {
+    for (number, operation) in pending.enumerated() {
       // Encode each block before the next one is compacted. A node that is superseded since then names the offsets that
       // nodes of later blocks had before their compaction.
-      if i < pending.count - 1 {
-        compact(i)
-      } else {
-        pending[i].index[0] = Child(new: pending[i].root)
-      }
-      let operation = pending[i]
-      blocks.append(encoder.encode(key: operation.key, value: operation.value, levels: operation.index))
+      let isLast = number == pending.count - 1
+      let levels =
+        isLast
+        ? numbering.levels(operation.index, root: operation.root)
+        : numbering.compact(operation.index, of: base + UInt64(number))
+      numbering.updateLinks(of: levels)
+      blocks.append(BlockEncoder.encode(key: operation.key, value: operation.value, levels: levels))
     }
     let length = try log.append(blocks)
     if !hasMarks {
       bee.live.give(pending[pending.count - 1].root, size: size, version: length, epoch: log.epoch)
     }
     return length
-  }
-
-  /// Drops the nodes that later operations of the batch rewrote. See the comment on ``Batch``.
-  private func compact(_ i: Int) {
-    let sequence = base + UInt64(i)
-    var index: [Child?] = []
-    swap(&index, &pending[i].index)
-    var position = 0
-    while position < index.count {
-      if let child = index[position], child.sequence == sequence {
-        child.offset = position
-        position += 1
-      } else {
-        let last = index.removeLast()
-        if position < index.count { index[position] = last }
-      }
-    }
-    pending[i].index = index
   }
 }

@@ -85,44 +85,15 @@ extension Batch {
 
   /// Numbers the changed nodes and adds the operation to those that will be appended.
   func append(_ root: DraftNode, _ key: [UInt8], _ value: [UInt8]?) {
-    let sequence = sequence
-    var index: [Child?] = []
-    index.reserveCapacity(path.count + 4)
-    _ = number(root, sequence, &index)
+    let index = numbering.number(root, for: sequence)
     pending.append(Pending(key: key, value: value, index: index, root: root))
     loadedRoot = nil
   }
 
-  private func number(_ node: DraftNode, _ sequence: UInt64, _ index: inout [Child?]) -> Int {
-    let offset = index.count
-    index.append(nil)
-    node.isChanged = false
-    for link in node.children {
-      guard case .loaded(let child) = link, child.node.isChanged else { continue }
-      child.sequence = sequence
-      child.offset = number(child.node, sequence, &index)
-      index[child.offset] = child
-    }
-    return offset
-  }
-
   /// A faster `append` for when only the nodes of the path changed.
   private func appendPath(_ key: [UInt8], _ value: [UInt8]?) {
-    let sequence = sequence
-    let root = path[0].node
-    let index = [Child?](unsafeUninitializedCapacity: path.count) { buffer, count in
-      buffer.initializeElement(at: 0, to: nil)
-      for offset in 1..<max(1, path.count) {
-        let above = path[offset - 1]
-        let child = above.node.children[above.index].loaded
-        child?.sequence = sequence
-        child?.offset = offset
-        buffer.initializeElement(at: offset, to: child)
-      }
-      count = path.count
-    }
-    for step in path { step.node.isChanged = false }
-    pending.append(Pending(key: key, value: value, index: index, root: root))
+    let index = numbering.number(path: path, for: sequence)
+    pending.append(Pending(key: key, value: value, index: index, root: path[0].node))
     loadedRoot = nil
   }
 }

@@ -29,8 +29,8 @@ public final class Batch {
   struct Pending {
     let key: [UInt8]
     let value: [UInt8]?
-    /// The nodes to write. The entry of the root stays empty, since only the last block of a batch contains its root.
-    var index: [Child?]
+    /// The nodes to write, as ``Numbering`` has listed them.
+    let index: Range<Int>
     let root: DraftNode
   }
 
@@ -48,6 +48,7 @@ public final class Batch {
   var base: UInt64 = 0
   var tree: Tree
   var pending: [Pending] = []
+  var numbering = Numbering()
   /// The root before the first operation that had an effect.
   var loadedRoot: DraftNode?
   /// The memory of the loaded nodes, in bytes.
@@ -80,6 +81,7 @@ public final class Batch {
   public func close() {
     isOpen = false
     pending = []
+    numbering = Numbering()
     loadedRoot = nil
   }
 
@@ -112,6 +114,9 @@ public final class Batch {
     }
     (loadedRoot, size) = try bee.live.take(for: tree)
     hasStarted = true
+    numbering = Numbering(base: base)
+    pending.reserveCapacity(4)
+    path.reserveCapacity(12)
   }
 
   @inline(__always)
@@ -125,10 +130,8 @@ public final class Batch {
   @inline(__always)
   func child(_ index: Int, of node: DraftNode) throws -> DraftNode {
     let child =
-      switch node.children[index] {
-      case .loaded(let child): child.node
-      case .stored(let address): bee.live.keep(try tree.load(address), at: index, of: node, in: tree, size: &size)
-      }
+      try node.children[index].node
+      ?? bee.live.keep(tree.load(node.children[index].address), at: index, of: node, in: tree, size: &size)
     child.lastUse = time
     return child
   }

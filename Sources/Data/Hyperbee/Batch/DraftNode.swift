@@ -16,53 +16,41 @@ final class DraftNode {
   /// Makes an unchanged copy of a stored node.
   init(_ node: BTreeNode) {
     keys = node.keys
-    children = node.children.map { .stored($0) }
+    children = node.children.map { ChildLink($0) }
     isChanged = false
   }
 
   var isLeaf: Bool { children.isEmpty }
-  /// The memory in use, in bytes, with the object that refers to the node.
-  var size: Int { 128 + keys.size + 16 * children.capacity }
+  /// The memory in use, in bytes, with the node itself.
+  var size: Int { 96 + keys.size + MemoryLayout<ChildLink>.stride * children.capacity }
 }
 
 /// A reference from an inner node to a child.
-enum ChildLink {
-  case stored(NodeAddress)
-  case loaded(Child)
-
-  init(new node: DraftNode) { self = .loaded(Child(new: node)) }
-
-  /// The child, if it was loaded.
-  var loaded: Child? { if case .loaded(let child) = self { child } else { nil } }
-
-  var address: NodeAddress {
-    switch self {
-    case .stored(let address): address
-    case .loaded(let child): child.address
-    }
-  }
-}
-
-/// A loaded child with its address.
 ///
-/// Nodes and the lists of nodes to write share these objects, so a new address is visible to all of them.
-final class Child {
+/// The link holds the child's address, so that encoding a node does not have to visit its children.
+struct ChildLink {
   var sequence: UInt64
-  var offset: Int
-  let node: DraftNode
+  var offset: UInt32
+  /// Where the ``Numbering`` of a batch has the child. It is valid only while ``isPlaced(since:)`` holds.
+  var placement: UInt32 = 0
+  /// The child, if it is loaded.
+  var node: DraftNode?
 
-  init(_ node: DraftNode, at address: NodeAddress) {
+  init(_ address: NodeAddress) {
     sequence = address.sequence
-    offset = Int(address.offset)
-    self.node = node
+    offset = address.offset
   }
 
-  /// Makes a reference to a new node. It has no address until an operation numbers it.
+  /// Makes a link to a new node. The node has no address until an operation numbers it.
   init(new node: DraftNode) {
     sequence = 0
     offset = 0
     self.node = node
   }
 
-  var address: NodeAddress { NodeAddress(sequence: sequence, offset: UInt32(clamping: offset)) }
+  var address: NodeAddress { NodeAddress(sequence: sequence, offset: offset) }
+
+  /// Whether the batch that began at this length of the log has numbered the child. A malformed block may name a later
+  /// block, too, but such a child cannot be loaded.
+  func isPlaced(since base: UInt64) -> Bool { sequence >= base && node != nil }
 }

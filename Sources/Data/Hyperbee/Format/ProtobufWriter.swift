@@ -19,9 +19,12 @@ enum Protobuf {
     put(UInt8(value))
   }
 
+  /// The tag of a length-delimited field.
+  static func tag(_ number: UInt8) -> UInt8 { number << 3 | 2 }
+
   /// Appends the tag and length of a length-delimited field.
   static func append(field number: UInt8, count: Int, to bytes: inout [UInt8]) {
-    bytes.append(number << 3 | 2)
+    bytes.append(tag(number))
     append(UInt64(count), to: &bytes)
   }
 }

@@ -35,6 +35,11 @@ struct KeyList {
   @inline(__always)
   func sequence(_ index: Int) -> UInt64 { slots[index].sequence }
 
+  @inline(__always)
+  func forEachSequenceInReverse(_ body: (UInt64) -> Void) {
+    for slot in slots.reversed() { body(slot.sequence) }
+  }
+
   func isLoaded(_ index: Int) -> Bool { slots[index].isLoaded }
 
   @inline(__always)
@@ -58,16 +63,39 @@ struct KeyList {
   /// - Parameter load: reads the key that a block holds.
   @inline(__always)
   mutating func search(_ key: [UInt8], load: (UInt64) throws -> [UInt8]) throws -> (isHit: Bool, index: Int) {
-    var low = 0
-    var high = slots.count
-    while low < high {
-      let middle = (low + high) >> 1
-      if !slots[middle].isLoaded { try read(middle, load) }
-      let order = compare(key, middle)
-      if order == 0 { return (true, middle) }
-      if order < 0 { high = middle } else { low = middle + 1 }
+    var open = 0..<slots.count
+    while true {
+      switch narrow(&open, to: key) {
+      case .hit(let index): return (true, index)
+      case .gap(let index): return (false, index)
+      case .unread(let index): try read(index, load)
+      }
     }
-    return (false, low)
+  }
+
+  /// Where a search among the keys in memory has ended.
+  private enum Stop {
+    case hit(Int)
+    case gap(Int)
+    /// At a key whose bytes must be read first.
+    case unread(Int)
+  }
+
+  /// Halves the positions that a key may have, for as long as that needs no reading.
+  @inline(__always)
+  private func narrow(_ open: inout Range<Int>, to key: [UInt8]) -> Stop {
+    key.withUnsafeBytes { key in
+      buffer.withUnsafeBytes { buffer in
+        while !open.isEmpty {
+          let middle = (open.lowerBound + open.upperBound) >> 1
+          guard slots[middle].isLoaded else { return .unread(middle) }
+          let order = compareBytes(key, UnsafeRawBufferPointer(rebasing: buffer[range(middle)]))
+          if order == 0 { return .hit(middle) }
+          open = order < 0 ? open.lowerBound..<middle : middle + 1..<open.upperBound
+        }
+        return .gap(open.lowerBound)
+      }
+    }
   }
 
   /// The bytes of a key. `load` reads them if that has not happened yet.
@@ -79,14 +107,6 @@ struct KeyList {
   private mutating func read(_ index: Int, _ load: (UInt64) throws -> [UInt8]) throws {
     let bytes = try load(slots[index].sequence)
     store(bytes, in: index, replacing: range(index))
-  }
-
-  @inline(__always)
-  private func compare(_ key: [UInt8], _ index: Int) -> Int {
-    let range = range(index)
-    return key.withUnsafeBytes { key in
-      buffer.withUnsafeBytes { buffer in compareBytes(key, UnsafeRawBufferPointer(rebasing: buffer[range])) }
-    }
   }
 
   // MARK: Changing

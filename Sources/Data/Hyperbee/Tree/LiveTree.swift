@@ -51,14 +51,14 @@ final class LiveTree {
       let (isHit, index) = try node.keys.search(key) { try self.key(at: $0, in: tree, size: &size) }
       if isHit { return try tree.block(at: node.keys.sequence(index)) }
       if node.isLeaf { return nil }
-      switch node.children[index] {
-      case .loaded(let child): node = child.node
-      case .stored(let address):
-        let stored = try tree.load(address)
-        guard mayKeep, admits(stored) else { return try tree.find(key, below: stored) }
-        mayKeep = !hasOverflowed
-        node = keep(stored, at: index, of: node, in: tree, size: &size)
+      if let child = node.children[index].node {
+        node = child
+        continue
       }
+      let stored = try tree.load(node.children[index].address)
+      guard mayKeep, admits(stored) else { return try tree.find(key, below: stored) }
+      mayKeep = !hasOverflowed
+      node = keep(stored, at: index, of: node, in: tree, size: &size)
     }
     throw tree.tooHigh
   }
@@ -116,7 +116,7 @@ final class LiveTree {
   /// Makes a node that was just read the loaded child at `index`, and counts its size.
   func keep(_ stored: BTreeNode, at index: Int, of parent: DraftNode, in tree: Tree, size: inout Int) -> DraftNode {
     let loaded = tree.epoch == epoch ? spare.node(stored) : DraftNode(stored)
-    parent.children[index] = .loaded(Child(loaded, at: parent.children[index].address))
+    parent.children[index].node = loaded
     size += loaded.size
     return loaded
   }
@@ -151,16 +151,16 @@ final class LiveTree {
 
   private func visit(_ node: DraftNode, _ body: (DraftNode) -> Void) {
     body(node)
-    for link in node.children { if case .loaded(let child) = link { visit(child.node, body) } }
+    for link in node.children { if let child = link.node { visit(child, body) } }
   }
 
   private func unload(below node: DraftNode, from age: UInt32) {
     for index in node.children.indices {
-      guard case .loaded(let child) = node.children[index] else { continue }
-      if clock &- child.node.lastUse >= age {
-        node.children[index] = .stored(child.address)
+      guard let child = node.children[index].node else { continue }
+      if clock &- child.lastUse >= age {
+        node.children[index].node = nil
       } else {
-        unload(below: child.node, from: age)
+        unload(below: child, from: age)
       }
     }
   }

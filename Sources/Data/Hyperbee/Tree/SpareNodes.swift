@@ -10,7 +10,7 @@ package protocol RewindingLog: ReadableLog {
 ///
 /// The nodes above them have to be read again, and take them back then.
 struct SpareNodes {
-  private var subtrees: [NodeAddress: Child] = [:]
+  private var subtrees: [NodeAddress: DraftNode] = [:]
   private var keys: [UInt64: (node: DraftNode, index: Int)] = [:]
 
   init() {}
@@ -22,14 +22,15 @@ struct SpareNodes {
       for index in 0..<node.keys.count where node.keys.isLoaded(index) && node.keys.sequence(index) < length {
         keys[node.keys.sequence(index)] = (node, index)
       }
-      for case .loaded(let child) in node.children {
-        if child.sequence < length { subtrees[child.address] = child } else { outdated.append(child.node) }
+      for link in node.children {
+        guard let child = link.node else { continue }
+        if link.sequence < length { subtrees[link.address] = child } else { outdated.append(child) }
       }
       node.children = []
     }
   }
 
-  var roots: [DraftNode] { subtrees.values.map(\.node) }
+  var roots: [DraftNode] { Array(subtrees.values) }
 
   /// Frees the outdated nodes, which are kept only for their keys.
   mutating func dropKeys() { keys = [:] }
@@ -41,7 +42,7 @@ struct SpareNodes {
   mutating func node(_ stored: BTreeNode) -> DraftNode {
     let node = DraftNode(stored)
     for (index, address) in stored.children.enumerated() where !subtrees.isEmpty {
-      if let child = subtrees.removeValue(forKey: address) { node.children[index] = .loaded(child) }
+      node.children[index].node = subtrees.removeValue(forKey: address)
     }
     return node
   }
