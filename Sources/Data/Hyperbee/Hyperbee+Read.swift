@@ -58,10 +58,12 @@ extension Hyperbee {
   }
 
   /// The number of entries in a range, from the number in an earlier version of the same log. Reads only tree nodes that
-  /// differ.
+  /// differ, and nothing if this bee has just appended the blocks in between and the range is that of one first byte.
   public func count(_ range: KeyRange = KeyRange(), since earlier: (version: UInt64, count: Int)) throws -> Int {
     try log.reading {
-      try earlier.count + tree.growth(since: at(earlier.version).tree, in: bounds(range))
+      let keys = bounds(range)
+      if let growth = notedGrowth(since: earlier.version, in: keys) { return earlier.count + growth }
+      return try earlier.count + tree.growth(since: at(earlier.version).tree, in: keys)
     }
   }
 

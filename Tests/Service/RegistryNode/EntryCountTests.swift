@@ -45,6 +45,25 @@ import Testing
     }
   }
 
+  @Test func countFollowsReorders() throws {
+    let cluster = try MemoryCluster(seed: 3, of: .registry, count: 3)
+    for round in 0..<4 {
+      try cluster.split()
+      var known: [EntryCount] = []
+      for (number, member) in cluster.members.enumerated() {
+        let log = try member.node.viewLog()
+        known.append(try EntryCount(count: member.node.view.count(), at: log.length, of: log))
+        for name in ["shared \(round)", "own \(round) \(number)"] { try member.put(name) }
+        member.driver.committed(at: cluster.now)
+      }
+      cluster.connectAll()
+      try cluster.settle()
+      for (member, known) in zip(cluster.members, known) {
+        #expect(try EntryCount.count(member.node.records.database(), from: known) == known.count + 4)
+      }
+    }
+  }
+
   /// A view that was fetched, or written by an older version, has no count and may be large.
   @Test func nodeCountsALargeRegistryInSlicesOnceItHasAllBlocks() throws {
     let service = RegistryService(try RegistryNode(Corestore.inMemory()), rights: RegistryRights(unnamedWriters: .all))

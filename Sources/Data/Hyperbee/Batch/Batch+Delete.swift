@@ -31,7 +31,7 @@ extension Batch {
       node = try child(index, of: node)
     }
     for step in path { step.node.isChanged = true }
-    append(try rebalance(), key, nil)
+    append(try rebalance(), key, nil, growth: -1)
     return true
   }
 

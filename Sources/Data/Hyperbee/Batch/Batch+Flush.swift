@@ -33,6 +33,7 @@ extension Batch {
       blocks.append(BlockEncoder.encode(key: operation.key, value: operation.value, levels: levels))
     }
     let length = try log.append(blocks)
+    bee.journal?.add(pending, at: base)
     if !hasMarks {
       bee.live.give(pending[pending.count - 1].root, size: size, version: length, epoch: log.epoch)
     }

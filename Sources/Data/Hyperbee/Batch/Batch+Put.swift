@@ -22,6 +22,7 @@ extension Batch {
     let entry = TreeKey(sequence: sequence, bytes: key)
     size += key.count + 16
     var node = root
+    var growth: Int8 = 0
     path.removeAll(keepingCapacity: true)
     while true {
       let (isHit, index) = try search(key, in: node)
@@ -36,13 +37,14 @@ extension Batch {
       }
       if node.isLeaf {
         node.keys.insert(entry, at: index)
+        growth = 1
         break
       }
       guard path.count < Tree.maximumHeight else { throw tree.tooHigh }
       node = try child(index, of: node)
     }
     guard node.keys.count >= Batch.splitCount || hasMarks else {
-      appendPath(key, value)
+      appendPath(key, value, growth: growth)
       return true
     }
     for step in path { step.node.isChanged = true }
@@ -59,7 +61,7 @@ extension Batch {
       node.keys.insert(median, at: step.index)
       node.children.insert(ChildLink(new: right), at: step.index + 1)
     }
-    append(root, key, value)
+    append(root, key, value, growth: growth)
     return true
   }
 
@@ -84,16 +86,16 @@ extension Batch {
   }
 
   /// Numbers the changed nodes and adds the operation to those that will be appended.
-  func append(_ root: DraftNode, _ key: [UInt8], _ value: [UInt8]?) {
+  func append(_ root: DraftNode, _ key: [UInt8], _ value: [UInt8]?, growth: Int8) {
     let index = numbering.number(root, for: sequence)
-    pending.append(Pending(key: key, value: value, index: index, root: root))
+    pending.append(Pending(key: key, value: value, growth: growth, index: index, root: root))
     loadedRoot = nil
   }
 
   /// A faster `append` for when only the nodes of the path changed.
-  private func appendPath(_ key: [UInt8], _ value: [UInt8]?) {
+  private func appendPath(_ key: [UInt8], _ value: [UInt8]?, growth: Int8) {
     let index = numbering.number(path: path, for: sequence)
-    pending.append(Pending(key: key, value: value, index: index, root: path[0].node))
+    pending.append(Pending(key: key, value: value, growth: growth, index: index, root: path[0].node))
     loadedRoot = nil
   }
 }

@@ -29,6 +29,8 @@ public final class Batch {
   struct Pending {
     let key: [UInt8]
     let value: [UInt8]?
+    /// By how much the operation has changed the number of keys.
+    let growth: Int8
     /// The nodes to write, as ``Numbering`` has listed them.
     let index: Range<Int>
     let root: DraftNode

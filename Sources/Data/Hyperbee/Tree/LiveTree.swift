@@ -12,6 +12,7 @@ import Hypercore
 final class LiveTree {
   /// Checked before the first write.
   let header = HeaderCheck()
+  let journal = AppendJournal()
   /// The bee's log, if it is of that kind.
   var rewinding: (any RewindingLog)?
   private let capacity: Int

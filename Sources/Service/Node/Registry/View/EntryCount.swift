@@ -4,8 +4,9 @@ public import Hypercore
 
 /// The number of records of a collection at one length of the view, which the node keeps beside the log.
 ///
-/// Counting reads all tree nodes of the database. From a known number, it reads only those that have changed since. The
-/// hash of the Merkle tree tells whether the log still begins with the blocks that were counted.
+/// Counting reads all tree nodes of the database. From a known number, it reads only those that have changed since, and
+/// none in the process that has applied the changes, whose bee has counted along. The hash of the Merkle tree tells whether
+/// the log still begins with the blocks that were counted.
 public struct EntryCount: Sendable, Hashable {
   /// The collection that is counted when none is named.
   public static let collection = "@registry/entry"
