@@ -71,6 +71,21 @@ import Testing
     }
   }
 
+  @Test(arguments: 0..<4 as Range<UInt64>) func noChangeIsPassedOver(seed: UInt64) throws {
+    var world = World(seed: seed)
+    var passedCount = 0
+    for round in 0..<600 {
+      try world.change()
+      let earlier = world.recentEnd()
+      guard earlier < world.bee.version, !world.bee.mayHaveChanged(keysStartingWith: 1, since: earlier) else {
+        continue
+      }
+      passedCount += 1
+      #expect(try world.bee.diff(earlier, range: range).collect().isEmpty, "round \(round)")
+    }
+    #expect(passedCount > 0)
+  }
+
   @Test func snapshotIsNotCountedByLaterBlocks() throws {
     let log = CountingLog()
     let bee = Hyperbee(log)

@@ -179,6 +179,28 @@ import Testing
     return try #require(try list(at: cluster.members[0])).dropFirst(known).compactMap { $0["kind"]?.string }
   }
 
+  /// The watcher keeps its finder while the order grows, and with it the knowledge that the view had no refusals.
+  @Test func aRefusalAfterPlainPutsIsFound() throws {
+    let cluster = try cluster(seed: 14)
+    let order = try order(at: cluster.members[0])
+    let finder = try ConflictFinder(order)
+    func newMarkCount() throws -> Int {
+      try join(cluster)
+      try order.move(to: .init(cluster.members[0].node.base))
+      var count = 0
+      while let finding = try finder.next() { count += finding.marks.count }
+      return count
+    }
+    for id in 1...2 as ClosedRange<Int64> {
+      cluster.call(at: 0, "put-row", ["id": .integer(10 + id)])
+      #expect(try newMarkCount() == 0)
+      try cluster.split()
+      let creation: JSON = ["put": "row", "record": ["id": .integer(id)], "ifAbsent": true]
+      for number in [0, 2] { cluster.call(at: number, "write", ["changes": [creation]]) }
+      #expect(try newMarkCount() == 1)
+    }
+  }
+
   @Test func mergesConflictOnlyInTheSameMember() throws {
     let cluster = try cluster(seed: 9)
     func merge(_ more: JSON) -> (String, JSON) { ("patch-row", ["id": 1, ".merge": ["more": more]]) }

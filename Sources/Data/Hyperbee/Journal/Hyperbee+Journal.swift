@@ -17,6 +17,13 @@ extension Hyperbee {
     return growth
   }
 
+  /// Whether a key with this first byte may have changed since an earlier version. It reads nothing, and so answers true
+  /// unless this bee has just appended all blocks in between.
+  package func mayHaveChanged(keysStartingWith firstByte: UInt8, since earlier: UInt64) -> Bool {
+    guard let marks = marks(since: earlier) else { return true }
+    return marks.contains { $0.firstByte == firstByte }
+  }
+
   /// The marks of all blocks after an earlier version; nil if the journal lacks any.
   private func marks(since earlier: UInt64) -> ArraySlice<AppendJournal.Mark>? {
     // Block 0 is the header.

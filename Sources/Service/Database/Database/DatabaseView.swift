@@ -3,6 +3,7 @@ package import CompactEncoding
 package import HyperDB
 package import Hyperbee
 package import Hypercore
+import IndexEncoder
 
 /// The records of a database in its log, read by the definition that the log itself holds.
 ///
@@ -151,6 +152,12 @@ package final class DatabaseView {
   /// Why the operation of a log entry did not hold; nil when it did, or is not applied yet.
   package func refusal(of ticket: Ticket) throws -> WriteRefusal? {
     try note(Self.name(ticket)).map { WriteRefusal(stored: $0) }
+  }
+
+  /// Whether the notes of refusals differ from those at an earlier length, at which an operation has ended.
+  package func hasRefusals(since length: UInt64) throws -> Bool {
+    let notes = KeyRange(gt: Self.key("refused/"), lt: Self.key("refused/") + [0xff])
+    return try !bee.diff(length, range: notes, limit: 1).collect().isEmpty
   }
 
   /// The collections whose newest indexes lack records, until the operation `reindex` has put them there.

@@ -34,6 +34,7 @@ package final class ConflictFinder {
   /// Each log has only votes after this length.
   private var lastWrites: VectorClock
   private var window: WriteWindow?
+  private var refusalFilter = RefusalFilter()
   /// The places before the entries that steps had missed first. All writes of a backlog ask for the same.
   private var places: [Checkout: UInt64] = [:]
   /// What each writer saw at its last refused write. The next refusal of a backlog goes on from there.
@@ -71,9 +72,7 @@ package final class ConflictFinder {
   private func examine(_ step: OrderStep) throws -> Finding {
     var finding = Finding(isMerge: !step.ignored.isEmpty)
     if window?.expiry ?? .max < state.place { (window, places, writerStates, copyVerdicts) = (nil, [:], [:], [:]) }
-    if try finding.isMerge
-      || step.hasValues && step.applied.contains(where: { try order.view.refusal(of: Ticket($0)) != nil })
-    {
+    if try finding.isMerge || refusalFilter.hasRefusal(in: step, of: order.view) {
       finding.marks = try refusals(in: cache.writes(of: step))
     }
     guard let entry = step.applied.last else { return finding }

@@ -59,6 +59,7 @@ struct SignedModels {
     guard let bee = signed else { return (true, true) }
     return try bee.log.reading {
       let length = min(view.signedLength, bee.log.length)
+      catalog.passOverRecords(to: length, appliedBy: node.records.bee)
       guard try catalog.advance(in: bee, to: length, work: &work) else { return (false, true) }
       isWhole = true
       guard sharing.sharesDrives, try node.newestDefinition().isRegistry else {

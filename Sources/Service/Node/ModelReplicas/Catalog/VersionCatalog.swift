@@ -55,6 +55,11 @@ struct VersionCatalog {
   func isOnlyInTrash(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey].map { $0.all == $0.deleted } == true }
   func versions(of drive: Fixed32) -> [Item] { byDrive[drive] ?? [] }
 
+  /// Moves to `length` without reading, if only records have changed. Versions are notes of the view.
+  mutating func passOverRecords(to length: UInt64, appliedBy bee: Hyperbee) {
+    cursor.passOverRecords(to: length, appliedBy: bee)
+  }
+
   /// - Returns: whether the catalog has reached `length`.
   mutating func advance(in signed: Hyperbee, to length: UInt64, work: inout Int) throws -> Bool {
     var cursor = cursor

@@ -1,6 +1,7 @@
 import Hyperbee
 import Hypercore
 import IndexEncoder
+import Registry
 
 /// Reads the changes in a key range of the signed view incrementally. It keeps no snapshot open between steps.
 struct ViewCursor {
@@ -17,6 +18,13 @@ struct ViewCursor {
 
   /// Whether the cursor needs a state of the view that a compaction has removed.
   func isBehind(_ cut: Cut) -> Bool { cut.lacks(stateAt: length) || cut.lacks(stateAt: pass?.length ?? 0) }
+
+  /// Moves to `end` without reading, if the bee that applies operations knows that none of them has written a note. The range
+  /// must consist of notes.
+  mutating func passOverRecords(to end: UInt64, appliedBy bee: Hyperbee) {
+    guard isSettled, end > length else { return }
+    if !bee.at(end).mayHaveChanged(keysStartingWith: DatabaseView.notePrefix, since: length) { length = end }
+  }
 
   /// - Parameter take: receives each changed key and its value, which is nil for a deleted key.
   /// - Returns: whether the cursor has reached `end`.
