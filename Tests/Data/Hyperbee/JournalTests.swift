@@ -86,6 +86,28 @@ import Testing
     #expect(passedCount > 0)
   }
 
+  @Test(arguments: 0..<4 as Range<UInt64>) func takenChangesAreThoseOfTheLog(seed: UInt64) throws {
+    var world = World(seed: seed)
+    var takenCount = 0
+    for round in 0..<600 {
+      try world.change()
+      let length = world.recentEnd()
+      guard let list = world.bee.takeChanges(before: length, minimumCount: 3) else { continue }
+      let bounds = Bounds(gte: Int64(list.blocks.lowerBound), lt: Int64(list.blocks.upperBound))
+      #expect(try list.blocks.map { list[$0] } == world.bee.history(bounds).collect(), "round \(round)")
+      #expect(list.blocks.upperBound <= length)
+      takenCount += 1
+    }
+    #expect(takenCount > 0)
+  }
+
+  @Test func changesThatNobodyTakesAreDropped() throws {
+    let bee = Hyperbee(MemoryLog())
+    #expect(bee.takeChanges(before: .max, minimumCount: 1) == nil)
+    for number in 0..<10 as Range<UInt8> { try bee.put([number], [UInt8](repeating: number, count: 1 << 20)) }
+    #expect(bee.takeChanges(before: .max, minimumCount: 1)?.blocks == 9..<11)
+  }
+
   @Test func snapshotIsNotCountedByLaterBlocks() throws {
     let log = CountingLog()
     let bee = Hyperbee(log)

@@ -3,6 +3,7 @@ import Corestore
 import Database
 import Glibc
 import HyperDB
+import Hyperbee
 import Hypercore
 import JSON
 import TestSupport
@@ -36,6 +37,8 @@ private final class World {
   /// The lengths at which a transaction has ended; the first one is signed.
   private(set) var ends: [UInt64] = [0]
   private var code = 0
+  /// The changes that the view's bee has handed over. Some are of a line that the view has left since.
+  private var applied: [AppliedChanges] = []
 
   init(seed: UInt64) throws {
     random = SeededGenerator(seed: seed)
@@ -70,7 +73,11 @@ private final class World {
     }
   }
 
-  func sign() { ends.removeFirst(number(ends.count)) }
+  func sign() throws {
+    ends.removeFirst(number(ends.count))
+    guard let list = view.bee.takeChanges(before: ends[0], minimumCount: 3) else { return }
+    applied = applied.suffix(5) + [AppliedChanges(list, treeHash: try log.treeHash(at: list.blocks.upperBound))]
+  }
 
   func reorder() throws {
     ends.removeLast(number(ends.count))
@@ -84,9 +91,25 @@ private final class World {
   }
 
   func index(steps: Int) throws {
-    for _ in 0..<steps where try !indexer.step(log, to: ends[0], definition, treeHash: { try log.treeHash(at: $0) }) {
-      return
+    for _ in 0..<steps {
+      let hasWorked = try indexer.step(log, to: ends[0], definition, applied: applied) { try log.treeHash(at: $0) }
+      guard hasWorked else { return }
     }
+  }
+
+  /// Writes some records, and returns their changes.
+  func writeAndTake() throws -> AppliedChanges {
+    #expect(view.bee.takeChanges(before: .max, minimumCount: 1) == nil)
+    try write(count: 40)
+    let list = try #require(view.bee.takeChanges(before: .max, minimumCount: 1))
+    return AppliedChanges(list, treeHash: try log.treeHash(at: log.length))
+  }
+
+  /// Indexes the whole log, signed or not.
+  func indexAll(with changes: AppliedChanges) throws {
+    indexer.minimumBlockCount = 1
+    while try indexer.step(log, to: log.length, definition, applied: [changes], treeHash: { try log.treeHash(at: $0) })
+    {}
   }
 
   /// What a crash or a user leaves of a file.
@@ -189,7 +212,7 @@ private final class World {
       case 3:
         try world.damage()
         if round % 2 == 0 { world.restart() }
-      default: world.sign()
+      default: try world.sign()
       }
       if round == 8 { try world.leaveTheSignedLine() }
       try world.index(steps: Int.random(in: 0..<8, using: &world.random))
@@ -198,6 +221,29 @@ private final class World {
     #expect(answeredCount > 60)
     try world.index(steps: .max)
     #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
+  }
+
+  @Test func appliedChangesAreNotReadAgain() throws {
+    let world = try World(seed: 1)
+    let changes = try world.writeAndTake()
+    try world.log.clear(changes.list.blocks)
+    try world.indexAll(with: changes)
+    #expect(world.indexer.index.length == world.log.length)
+  }
+
+  @Test func appliedChangesOfAnotherLineAreIgnored() throws {
+    let world = try World(seed: 1)
+    let lost = try world.writeAndTake()
+    try world.leaveTheSignedLine()
+    while world.log.length < lost.list.blocks.upperBound { try world.write() }
+    try world.indexAll(with: lost)
+    let query = RecordRange(world.definition.collections[0])
+    let page = try world.indexer.index.page(
+      query, of: world.definition, search: nil, maximumCheckCount: .max, where: nil)
+    var scan = RecordScan(query)
+    var work = Int.max
+    let expected = try #require(try scan.advance(in: world.view.database(), work: &work) { _ in true })
+    #expect(try [0x5b] + page.records + [0x5d] == expected.json(for: query)["records"]?.utf8())
   }
 
   @Test func aCountByAbbreviatedKeysSeesLaterChanges() throws {
@@ -267,7 +313,7 @@ private final class World {
   @Test func largeRecordsEndAPage() throws {
     let world = try World(seed: 1)
     try world.write(count: 14, size: 100_000)
-    while world.ends.count > 2 { world.sign() }
+    while world.ends.count > 2 { try world.sign() }
     try world.index(steps: .max)
     let query = RecordRange(world.definition.collections[0])
     let page = try world.indexer.index.page(
@@ -279,7 +325,7 @@ private final class World {
     let world = try World(seed: 1)
     while world.ends[0] < 300 {
       try world.write()
-      world.sign()
+      try world.sign()
     }
     try world.index(steps: .max)
     let (index, query) = (world.indexer.index, RecordRange(world.definition.collections[0]))

@@ -16,11 +16,15 @@ final class AppendJournal {
 
   /// The journal keeps at least so many marks, and at most twice as many.
   private static let markCount = 1 << 16
+  /// The journal drops its changes when they take more memory than this, as they do if nobody takes them.
+  private static let maximumChangeByteCount = 4 << 20
 
   private var epoch: UInt64 = 0
   /// The block of the first mark.
   private var start: UInt64 = 0
   private var marks: [Mark] = []
+  /// The keys and values of the last blocks. Nil until somebody has asked for them.
+  private var changes: ChangeList?
 
   private var end: UInt64 { start + UInt64(marks.count) }
 
@@ -33,6 +37,7 @@ final class AppendJournal {
     let unchangedLength = log?.unchangedLength(since: epoch) ?? 0
     let keptEnd = min(max(start, unchangedLength), end)
     marks.removeLast(Int(end - keptEnd))
+    changes?.truncate(to: unchangedLength)
     epoch = tree.epoch
     return true
   }
@@ -51,6 +56,28 @@ final class AppendJournal {
       marks.removeFirst(surplus)
       start += UInt64(surplus)
     }
+    keepChanges(of: operations, at: base)
+  }
+
+  private func keepChanges(of operations: [Batch.Pending], at base: UInt64) {
+    guard var list = changes.take() else { return }
+    if list.blocks.upperBound != base { list = ChangeList(from: base) }
+    for operation in operations { list.append(operation) }
+    let isTooLarge = list.byteCount > Self.maximumChangeByteCount
+    changes = isTooLarge ? ChangeList(from: list.blocks.upperBound) : list
+  }
+
+  /// See ``Hyperbee/takeChanges(before:minimumCount:)``.
+  func takeChanges(before length: UInt64, minimumCount: UInt64) -> ChangeList? {
+    var list = changes.take() ?? ChangeList(from: end)
+    let takenEnd = min(length, list.blocks.upperBound)
+    guard takenEnd >= list.blocks.lowerBound + minimumCount else {
+      changes = list
+      return nil
+    }
+    changes = list.suffix(from: takenEnd)
+    list.truncate(to: takenEnd)
+    return list
   }
 
   /// The marks of some blocks; nil unless the journal has all of them.

@@ -24,6 +24,14 @@ extension Hyperbee {
     return marks.contains { $0.firstByte == firstByte }
   }
 
+  /// Hands over the changes that this bee has appended before a length, with their whole keys. The bee keeps changes from the
+  /// first call on, and gives each out once. Two lists may have a gap between them, whose blocks the caller must read.
+  ///
+  /// - Returns: nil while there are fewer than `minimumCount`.
+  package func takeChanges(before length: UInt64, minimumCount: UInt64) -> ChangeList? {
+    journal?.takeChanges(before: length, minimumCount: minimumCount)
+  }
+
   /// The marks of all blocks after an earlier version; nil if the journal lacks any.
   private func marks(since earlier: UInt64) -> ArraySlice<AppendJournal.Mark>? {
     // Block 0 is the header.

@@ -34,10 +34,13 @@ package final class IndexBuilder {
 
   /// Does the next piece of work.
   ///
-  /// - Parameter length: up to which the view is signed.
+  /// - Parameters:
+  ///   - length: up to which the view is signed.
+  ///   - applied: changes that need not be read from the log, the oldest first.
   /// - Returns: false when there was none.
   package func step(
     _ log: any ReadableLog, to length: UInt64, _ definition: Definition, cut: Cut = .none,
+    applied: [AppliedChanges] = [],
     treeHash: (UInt64) throws -> Fixed32
   ) throws -> Bool {
     let isValid = try index.matches(definition, upTo: length, treeHash)
@@ -50,8 +53,7 @@ package final class IndexBuilder {
     } else if index.runs.count > 1, 3 * index.runs[0].byteCount >= index.runs[1].byteCount {
       try merge()
     } else if length >= index.length + minimumBlockCount {
-      var batch = RowBatch(from: index.length, definition)
-      try batch.read(Hyperbee(log), to: length, byteCount: maximumBatchByteCount)
+      let batch = try nextBatch(of: Hyperbee(log), to: length, definition, applied, treeHash)
       let hash = try treeHash(batch.blocks.upperBound)
       index.runs.insert(try write(batch.blocks, batch.byteCount) { try batch.run(treeHash: hash, in: $0) }, at: 0)
     } else {
@@ -59,6 +61,23 @@ package final class IndexBuilder {
     }
     sweep()
     return true
+  }
+
+  /// Collects the rows after the last run: from the applied changes where they fit, and otherwise from the log.
+  private func nextBatch(
+    of bee: Hyperbee, to length: UInt64, _ definition: Definition, _ applied: [AppliedChanges],
+    _ treeHash: (UInt64) throws -> Fixed32
+  ) throws -> RowBatch {
+    var batch = RowBatch(from: index.length, definition)
+    for changes in applied where batch.byteCount < maximumBatchByteCount {
+      let blocks = changes.list.blocks
+      let isNeeded = batch.blocks.upperBound < blocks.upperBound && blocks.upperBound <= length
+      guard isNeeded, try treeHash(blocks.upperBound) == changes.treeHash else { continue }
+      try batch.read(bee, to: blocks.lowerBound, byteCount: maximumBatchByteCount)
+      try batch.take(changes.list, byteCount: maximumBatchByteCount)
+    }
+    try batch.read(bee, to: length, byteCount: maximumBatchByteCount)
+    return batch
   }
 
   /// Builds the first run of a compacted view from its tree, since the early blocks are gone.

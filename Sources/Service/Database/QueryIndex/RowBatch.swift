@@ -27,14 +27,23 @@ struct RowBatch {
       try bee.log.reading {
         for _ in 0..<128 {
           guard byteCount < limit, let change = try changes.next() else { return isDone = true }
-          if change.entry.key.first != DatabaseView.notePrefix { try add(change) }
-          blocks = blocks.lowerBound..<change.entry.sequence + 1
+          try add(change)
         }
       }
     }
   }
 
+  /// Adds those changes of a list that continue the batch, until it has about so many bytes.
+  mutating func take(_ list: ChangeList, byteCount limit: Int) throws {
+    while byteCount < limit, list.blocks.contains(blocks.upperBound) { try add(list[blocks.upperBound]) }
+  }
+
   private mutating func add(_ change: HistoryIterator.Change) throws {
+    if change.entry.key.first != DatabaseView.notePrefix { try addRow(change) }
+    blocks = blocks.lowerBound..<change.entry.sequence + 1
+  }
+
+  private mutating func addRow(_ change: HistoryIterator.Change) throws {
     let row = try change.kind == .put ? Row(put: change.entry, definition) : Row(key: change.entry.key)
     keys += change.entry.key
     rows.append(row)

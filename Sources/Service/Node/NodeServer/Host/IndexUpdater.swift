@@ -3,6 +3,7 @@ import Basics
 import ByteCoding
 import Corestore
 import Glibc
+import Hyperbee
 import Hypercore
 import Pipelines
 package import QueryIndex
@@ -29,6 +30,10 @@ package final class IndexUpdater: @unchecked Sendable {
   private static let minimumLength: UInt64 = 4_096
   /// The view length from which a query starts indexing. An index takes space, so the B-tree must outgrow its cache.
   private static let minimumLengthForCalls: UInt64 = 100_000
+  /// Applied changes go to the indexing thread in lists of at least so many blocks, since each list costs two tree hashes.
+  private static let minimumListCount: UInt64 = 1_024
+  /// The most memory for lists that wait for the indexing thread. The thread reads further blocks from the store.
+  private static let maximumWaitingByteCount = 16 << 20
   private static let pauseMicroseconds: UInt32 = 100_000
   private static let retryMicroseconds = UInt32(TimeScale.scaled(UInt64(5_000))) * 1_000
 
@@ -40,6 +45,8 @@ package final class IndexUpdater: @unchecked Sendable {
   private let reporter: Reporter
   /// The newest goal, until the indexing thread takes it.
   private let goal = Monitor(Goal?.none)
+  /// The changes that were applied and signed since the indexing thread took its last goal.
+  private let applied = Mutex([AppliedChanges]())
   private let stored = Mutex(QueryIndex())
   private let wasAsked = Atomic(false)
   private let hasStopped = Atomic(false)
@@ -76,7 +83,19 @@ package final class IndexUpdater: @unchecked Sendable {
     else { return }
     // If the thread cannot start, queries read the B-tree.
     if exchange(&lastGoal, with: new) == nil { try? WorkerThread.detach { [self] in runIndexing() } }
+    passOnChanges(of: view, before: new.length)
     goal.change { $0 = new }
+  }
+
+  /// Gives the indexing thread the signed changes that this process has applied, so that the thread need not read them.
+  private func passOnChanges(of view: View, before length: UInt64) {
+    guard let list = node?.records.bee.takeChanges(before: length, minimumCount: Self.minimumListCount) else { return }
+    // Without the hash the list is dropped, and the thread reads its blocks from the store.
+    guard let treeHash = try? view.treeHash(at: list.blocks.upperBound) else { return }
+    applied.withLock { waiting in
+      let byteCount = waiting.reduce(list.byteCount) { $0 + $1.list.byteCount }
+      if byteCount <= Self.maximumWaitingByteCount { waiting.append(AppliedChanges(list, treeHash: treeHash)) }
+    }
   }
 
   /// The index of the view at a length; nil if the query must read the B-tree.
@@ -110,6 +129,7 @@ package final class IndexUpdater: @unchecked Sendable {
     var (store, hasFailed) = (Corestore?.none, false)
     while let goal = goal.change(when: { $0 != nil }, { $0.take() }), !hasStopped.load(ordering: .relaxed) {
       do {
+        let changes = applied.withLock { exchange(&$0, with: []) }
         let open =
           try store ?? Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true))
         store = open
@@ -123,7 +143,8 @@ package final class IndexUpdater: @unchecked Sendable {
           stored.withLock { [index = builder.index] in $0 = index }
         } while try !hasStopped.load(ordering: .relaxed)
           && builder.step(
-            log, to: goal.length, goal.definition, cut: goal.cut, treeHash: { try log.treeHash(at: $0) })
+            log, to: goal.length, goal.definition, cut: goal.cut, applied: changes,
+            treeHash: { try log.treeHash(at: $0) })
         StoreOwner.handOver(directory + "/index")
         hasFailed = false
         pause()
