@@ -1,4 +1,5 @@
-/* Hashes four leaves of a Merkle log at once: BLAKE2b-256 (RFC 7693), with one leaf in each lane of an AVX2 register.
+/* Hashes four leaves of a Merkle log, or four other messages, at once: BLAKE2b-256 (RFC 7693), with one in each lane of an
+ * AVX2 register.
  *
  * This is C because Swift cannot compile a single function for a newer processor. See docs/internals/adr/0028. */
 #if defined(__x86_64__)
@@ -10,9 +11,18 @@ typedef unsigned long long hypertools_lanes __attribute__((vector_size(32)));
 
 #define HYPERTOOLS_ROTATE(x, bits) ((x) >> (bits) | (x) << (64 - (bits)))
 
+static const unsigned long long hypertools_iv[8] = {0x6a09e667f3bcc908, 0xbb67ae8584caa73b, 0x3c6ef372fe94f82b,
+                                                    0xa54ff53a5f1d36f1, 0x510e527fade682d1, 0x9b05688c2b3e6c1f,
+                                                    0x1f83d9abfb41bd6b, 0x5be0cd19137e2179};
+
+HYPERTOOLS_INLINE void hypertools_start(hypertools_lanes state[8]) {
+  for (int i = 0; i < 8; i++) state[i] = (hypertools_lanes){0} + hypertools_iv[i];
+  state[0] ^= 0x01010020; /* no key, 32 bytes of output */
+}
+
 /* The function F of RFC 7693, section 3.2. `count` includes the bytes of these chunks. */
-HYPERTOOLS_INLINE void hypertools_compress(hypertools_lanes state[8], const unsigned long long iv[8],
-                                           const unsigned char *const chunks[4], unsigned long long count, int isLast) {
+HYPERTOOLS_INLINE void hypertools_compress(hypertools_lanes state[8], const unsigned char *const chunks[4],
+                                           unsigned long long count, int isLast) {
   static const unsigned char sigma[10][16] = {
       {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}, {14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3},
       {11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4}, {7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8},
@@ -32,7 +42,7 @@ HYPERTOOLS_INLINE void hypertools_compress(hypertools_lanes state[8], const unsi
 #pragma unroll
   for (int i = 0; i < 8; i++) {
     v[i] = state[i];
-    v[i + 8] = (hypertools_lanes){0} + iv[i];
+    v[i + 8] = (hypertools_lanes){0} + hypertools_iv[i];
   }
   v[12] ^= count;
   if (isLast) v[14] = ~v[14];
@@ -56,12 +66,8 @@ HYPERTOOLS_INLINE void hypertools_compress(hypertools_lanes state[8], const unsi
 /* Writes H(00, size, block) of four blocks of one size, at least 128 bytes, into the 128 bytes of `hashes`. */
 HYPERTOOLS_INLINE void hypertools_leaves(const unsigned char *const blocks[4], unsigned long long size, void *hashes) {
   enum { prefix = 9, chunk = 128 };
-  static const unsigned long long iv[8] = {0x6a09e667f3bcc908, 0xbb67ae8584caa73b, 0x3c6ef372fe94f82b,
-                                           0xa54ff53a5f1d36f1, 0x510e527fade682d1, 0x9b05688c2b3e6c1f,
-                                           0x1f83d9abfb41bd6b, 0x5be0cd19137e2179};
   hypertools_lanes state[8];
-  for (int i = 0; i < 8; i++) state[i] = (hypertools_lanes){0} + iv[i];
-  state[0] ^= 0x01010020; /* no key, 32 bytes of output */
+  hypertools_start(state);
 
   unsigned long long total = prefix + size;
   for (unsigned long long done = 0; done < total; done += chunk) {
@@ -81,7 +87,7 @@ HYPERTOOLS_INLINE void hypertools_leaves(const unsigned char *const blocks[4], u
         chunks[lane] = blocks[lane] + (done - prefix);
       }
     }
-    hypertools_compress(state, iv, chunks, isLast ? total : done + chunk, isLast);
+    hypertools_compress(state, chunks, isLast ? total : done + chunk, isLast);
   }
   for (int i = 0; i < 16; i++) {
     unsigned long long word = state[i % 4][i / 4];
@@ -99,6 +105,55 @@ __attribute__((target("avx2"), noinline)) static void hypertools_hash_leaves(con
 __attribute__((target("avx2,avx512vl"), noinline)) static void hypertools_hash_leaves_512(
     const unsigned char *const blocks[4], unsigned long long size, void *hashes) {
   hypertools_leaves(blocks, size, hashes);
+}
+
+/* Writes the hashes of four messages of any sizes into the 128 bytes of `hashes`. The lanes work together up to the last chunk
+ * of the shortest message. Each message is then finished alone, so messages of similar sizes gain most. */
+HYPERTOOLS_INLINE void hypertools_messages(const unsigned char *const messages[4], const unsigned long long sizes[4],
+                                           void *hashes) {
+  enum { chunk = 128 };
+  unsigned long long shortest = sizes[0];
+  for (int lane = 1; lane < 4; lane++) shortest = sizes[lane] < shortest ? sizes[lane] : shortest;
+
+  hypertools_lanes shared[8];
+  hypertools_start(shared);
+  unsigned long long sharedCount = 0;
+  for (; sharedCount + chunk < shortest; sharedCount += chunk) {
+    const unsigned char *chunks[4];
+    for (int lane = 0; lane < 4; lane++) chunks[lane] = messages[lane] + sharedCount;
+    hypertools_compress(shared, chunks, sharedCount + chunk, 0);
+  }
+
+  for (int lane = 0; lane < 4; lane++) {
+    hypertools_lanes state[8];
+    __builtin_memcpy(state, shared, sizeof state);
+    unsigned long long done = sharedCount;
+    do {
+      unsigned long long count = sizes[lane] - done < chunk ? sizes[lane] - done : chunk;
+      unsigned char copy[chunk] = {0};
+      if (count > 0) __builtin_memcpy(copy, messages[lane] + done, count);
+      const unsigned char *const chunks[4] = {copy, copy, copy, copy};
+      done += count;
+      hypertools_compress(state, chunks, done, done == sizes[lane]);
+    } while (done < sizes[lane]);
+    for (int i = 0; i < 4; i++) {
+      unsigned long long word = state[i][lane];
+      __builtin_memcpy((unsigned char *)hashes + 32 * lane + 8 * i, &word, 8);
+    }
+  }
+}
+
+/* The caller checks that the processor has AVX2. */
+__attribute__((target("avx2"), noinline)) static void hypertools_hash_messages(const unsigned char *const messages[4],
+                                                                               const unsigned long long sizes[4],
+                                                                               void *hashes) {
+  hypertools_messages(messages, sizes, hashes);
+}
+
+/* The same with AVX-512. */
+__attribute__((target("avx2,avx512vl"), noinline)) static void hypertools_hash_messages_512(
+    const unsigned char *const messages[4], const unsigned long long sizes[4], void *hashes) {
+  hypertools_messages(messages, sizes, hashes);
 }
 
 /* Whether a processor with AVX-512 has its instructions for short registers, too. */

@@ -36,7 +36,7 @@ extension MerkleHash {
   }
 
   #if arch(x86_64)
-  private static let hasAVX512 = sodium_runtime_has_avx512f() != 0 && hypertools_has_short_registers() != 0
+  static let hasAVX512 = sodium_runtime_has_avx512f() != 0 && hypertools_has_short_registers() != 0
 
   /// Returns four hashes. Spare lanes repeat blocks.
   ///

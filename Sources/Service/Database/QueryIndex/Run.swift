@@ -24,7 +24,8 @@ final class Run: Sendable {
     let firstKey: [UInt8]
     let (offset, byteCount, abbreviationCount, textCount, count): (Int, Int, Int, Int, Int)
     let trigrams: Trigrams
-    let hash: Fixed32
+    /// Zero in a run in memory.
+    var hash = Fixed32()
   }
 
   /// The checksums of a chunk, and of the two sections that a query can read alone.
@@ -50,6 +51,13 @@ final class Run: Sendable {
   init(_ origin: Origin, in file: FileDescriptor?, rows next: () throws -> Row?) throws {
     var (places, chunks, rows, size) = ([Place](), [Chunk](), [Row](), 0)
     var (source, sums) = (Source?.none, [Checksums]())
+    // Hashing is much of the work, and several chunks at once take little longer than one.
+    var unhashed: [[UInt8]] = []
+    func hashChunks() {
+      let first = places.count - unhashed.count
+      for (number, hash) in Blake2b.hashes(of: unhashed).enumerated() { places[first + number].hash = hash }
+      unhashed.removeAll()
+    }
     func endChunk() throws {
       guard let first = rows.first, case let chunk = Chunk(rows) else { return }
       places.append(
@@ -57,11 +65,12 @@ final class Run: Sendable {
           firstKey: Array(first.key), offset: places.last.map { $0.offset + $0.byteCount } ?? 0,
           byteCount: chunk.bytes.count, abbreviationCount: chunk.abbreviationCount, textCount: chunk.textCount,
           count: chunk.count,
-          trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount)),
-          hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
+          trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount))))
       if let file {
         try file.writeAll(chunk.bytes)
         sums.append(Self.checksums(chunk.bytes, places[places.count - 1]))
+        unhashed.append(chunk.bytes)
+        if unhashed.count == MerkleHash.laneCount { hashChunks() }
       } else {
         chunks.append(chunk)
       }
@@ -76,6 +85,7 @@ final class Run: Sendable {
       }
       try endChunk()
       if let file {
+        hashChunks()
         let directory = Self.directory(origin, places, sums)
         try file.writeAll(
           directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
