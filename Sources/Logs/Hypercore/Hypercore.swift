@@ -73,7 +73,7 @@ public final class Hypercore {
   /// The context whose transactions this session joins.
   public let context: StoreContext
   let core: CoreState
-  var state: LogState
+  var state: AreaState
   let frozen: LogSnapshot?
   /// The key pair that signs appends and truncations of the default state.
   public internal(set) var keyPair: KeyPair?
@@ -94,7 +94,7 @@ public final class Hypercore {
   private(set) var isClosed = false
 
   init(
-    core: CoreState, state: LogState, frozen: LogSnapshot? = nil, keyPair: KeyPair?, isReadOnly: Bool,
+    core: CoreState, state: AreaState, frozen: LogSnapshot? = nil, keyPair: KeyPair?, isReadOnly: Bool,
     encryption: (any BlockEncryption)? = nil
   ) {
     context = state.context
@@ -148,12 +148,12 @@ public final class Hypercore {
   }
 
   /// The newest default state of the core, even if this session is on a draft or snapshot.
-  var mainState: LogState {
+  var mainState: AreaState {
     get throws { try context.mainContext.defaultState(of: id) }
   }
 
   /// The same for callers that may have no transaction. It begins one only if the store has changed.
-  private var newestMainState: LogState? {
+  private var newestMainState: AreaState? {
     context.mainContext.loadedState(of: id) ?? (try? context.mainContext.read { try mainState })
   }
 
@@ -308,5 +308,5 @@ protocol LogView: NodeReader {
   func tree(at length: UInt64) throws -> MerkleTree
 }
 
-extension LogState: LogView {}
+extension AreaState: LogView {}
 extension LogSnapshot: LogView {}

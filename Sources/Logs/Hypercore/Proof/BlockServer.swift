@@ -2,7 +2,7 @@
 ///
 /// Use it only on the thread of its log, inside one transaction of the log's context.
 public struct BlockServer {
-  private let state: LogState
+  private let state: AreaState
 
   /// Creates a server for the default state of a log, as the open transaction sees it.
   public init(_ log: Hypercore) throws { state = try log.mainState }

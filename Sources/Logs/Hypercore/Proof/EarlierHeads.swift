@@ -77,7 +77,7 @@ extension Audit.Earlier {
   }
 }
 
-extension LogState {
+extension AreaState {
   /// The shorter heads that prove blocks of the current fork.
   func earlierHeads() throws -> EarlierHeads {
     try EarlierHeads.stored(in: storage, id, fork: fork, length: length)

@@ -79,7 +79,7 @@ extension Hypercore {
   }
 }
 
-extension LogState {
+extension AreaState {
   func storedCut() throws -> Cut {
     if let knownCut { return knownCut }
     let cut = try storage.userData(Cut.userDataKey, in: id).flatMap { try? Cut(decoding: $0) } ?? .none

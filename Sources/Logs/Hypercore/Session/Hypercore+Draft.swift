@@ -40,7 +40,7 @@ extension Hypercore {
     try write("check out") { try state.truncate(to: length, fork: state.fork, .keep) }
   }
 
-  private func openDraft(named name: String, overwrite: Bool) throws -> LogState {
+  private func openDraft(named name: String, overwrite: Bool) throws -> AreaState {
     if let draft = try storedDraft(named: name) {
       if overwrite {
         try draft.rebase(onto: state, length: state.length)
@@ -62,7 +62,7 @@ extension Hypercore {
     return draft
   }
 
-  private func storedDraft(named name: String) throws -> LogState? {
+  private func storedDraft(named name: String) throws -> AreaState? {
     try context.storage.draft(named: name, of: core.record.id).map { try context.state($0.id) }
   }
 
@@ -110,7 +110,7 @@ extension Hypercore {
         try state.copy(dependency.length..<start, from: draft.state)
         try state.didStoreBlocks(dependency.length..<start)
       }
-      var signing = LogState.Signing.keep
+      var signing = AreaState.Signing.keep
       if length > start {
         tree.fork = draft.state.fork
         let made = try signature ?? sign(tree, keyPair ?? self.keyPair)

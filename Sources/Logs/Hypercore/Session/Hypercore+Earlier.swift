@@ -53,7 +53,7 @@ extension Hypercore {
   ///
   /// - Parameter store: stores the content of a valid proof. Returns false when the proof is outdated.
   private func applySigned(
-    _ proof: Proof, _ store: (_ main: LogState, _ batch: MerkleBatch) throws -> Bool
+    _ proof: Proof, _ store: (_ main: AreaState, _ batch: MerkleBatch) throws -> Bool
   ) throws -> EarlierOutcome {
     try write("apply") {
       if core.record.isFrozen { throw SessionError.frozen }
@@ -93,7 +93,7 @@ extension Hypercore {
   }
 
   /// Proves the first `length` blocks to a reader without any state, under our head or else under a shorter one.
-  private func conflictProof(length: UInt64, _ main: LogState) throws -> Proof? {
+  private func conflictProof(length: UInt64, _ main: AreaState) throws -> Proof? {
     for prover in try [prover(main)] + earlierProvers(main) {
       let length = min(length, prover.tree.length)
       if let proof = try? prover.prove(.init(upgrade: .init(start: 0, length: length)), block: { _ in nil }) {
@@ -104,7 +104,7 @@ extension Hypercore {
   }
 
   /// The provers for the shorter heads, shortest first.
-  func earlierProvers(_ main: LogState) throws -> [Prover<LogState>] {
+  func earlierProvers(_ main: AreaState) throws -> [Prover<AreaState>] {
     try main.earlierHeads().heads.compactMap { head in
       let isSigned = head.signature != nil || head.length == core.verifier.prologue?.length
       guard isSigned, let tree = try? main.tree(at: head.length) else { return nil }

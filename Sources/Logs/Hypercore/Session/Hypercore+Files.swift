@@ -52,7 +52,7 @@ extension Hypercore {
   }
 }
 
-extension LogState {
+extension AreaState {
   func leave(_ blocks: FiledBlocks) throws {
     context.touch(self)
     try storage.leave(blocks, in: id)

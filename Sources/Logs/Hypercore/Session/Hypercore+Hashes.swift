@@ -57,7 +57,7 @@ extension Hypercore {
   }
 
   /// The lengths before the cut whose trees something still uses.
-  private func lengthsToKeep(_ main: LogState) throws -> [UInt64] {
+  private func lengthsToKeep(_ main: AreaState) throws -> [UInt64] {
     // A new peer first gets the tree of the prologue, and then the nodes from there to the head.
     var lengths = [main.borrowedLength, core.verifier.prologue?.length ?? 0]
     lengths += try main.earlierHeads().heads.map(\.length)
@@ -70,7 +70,7 @@ extension Hypercore {
   }
 }
 
-extension LogState {
+extension AreaState {
   /// Deletes nodes of entries without a block.
   fileprivate func deleteNodes(_ indexes: [UInt64]) throws {
     context.touch(self)

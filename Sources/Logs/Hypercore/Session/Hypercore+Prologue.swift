@@ -60,7 +60,7 @@ extension Hypercore {
     return tree
   }
 
-  private func copyUserData(from source: LogState) throws {
+  private func copyUserData(from source: AreaState) throws {
     let own = [EarlierHeads.userDataKey, Cut.userDataKey]
     for key in try context.storage.userDataKeys(in: source.id) where !own.contains(key) {
       try context.storage.setUserData(key, context.storage.userData(key, in: source.id), in: core.record.area)
@@ -68,7 +68,7 @@ extension Hypercore {
   }
 
   /// The copy has the gaps of its source.
-  private func takeCut(of source: LogState, upTo length: UInt64) throws {
+  private func takeCut(of source: AreaState, upTo length: UInt64) throws {
     let theirs = try source.storedCut()
     if try theirs.start > state.storedCut().start, theirs.state <= length { try setCut(theirs) }
   }

@@ -31,13 +31,13 @@ extension Hypercore {
     }
   }
 
-  func prover(_ main: LogState) throws -> Prover<LogState> {
+  func prover(_ main: AreaState) throws -> Prover<AreaState> {
     Prover(
       tree: main.tree, signature: try main.signature(), manifest: core.verifier.isCompat ? nil : core.manifest,
       nodes: main)
   }
 
-  func checker(_ main: LogState) -> ProofChecker<LogState> {
+  func checker(_ main: AreaState) -> ProofChecker<AreaState> {
     ProofChecker(key: key, manifest: core.manifest, tree: main.tree, nodes: main)
   }
 

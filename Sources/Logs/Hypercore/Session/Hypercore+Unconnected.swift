@@ -94,7 +94,7 @@ extension Hypercore {
   }
 }
 
-extension LogState {
+extension AreaState {
   /// The number of levels from a node up to the nearest ancestor that pairs of stored nodes connect to a root.
   func levelsToHead(from index: UInt64) throws -> UInt64 {
     guard var top = tree.roots.first(where: { FlatTree.contains($0.index, index) })?.index else { return 0 }

@@ -61,7 +61,7 @@ extension Hypercore: AppendableLog {
   /// - Parameter grow: appends the new blocks to a batch, if a signature has to be checked.
   func signing(
     to length: UInt64, _ signature: [UInt8]?, _ keyPair: KeyPair?, grow: (inout MerkleBatch) -> Void
-  ) throws -> LogState.Signing {
+  ) throws -> AreaState.Signing {
     if name != nil { return .keep }
     let verifier = core.verifier
     try verifier.prologue?.checkAppend(to: length)
@@ -104,7 +104,7 @@ extension Hypercore: AppendableLog {
       else { throw SessionError.notTruncatable }
       guard length <= state.length else { throw MerkleError.notATruncation(to: length, length: state.length) }
       if name == nil { try core.verifier.prologue?.checkTruncation(to: length) }
-      var signing = LogState.Signing.keep
+      var signing = AreaState.Signing.keep
       if let signature {
         var tree = try state.tree(at: length)
         tree.fork = fork

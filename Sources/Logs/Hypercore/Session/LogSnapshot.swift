@@ -3,7 +3,7 @@
 /// It costs nothing until the log is truncated. Then the snapshot keeps the stored blocks and nodes that the truncation
 /// removes in memory. When another process truncates the log, they are lost.
 final class LogSnapshot: NodeReader {
-  private(set) var state: LogState
+  private(set) var state: AreaState
   let tree: MerkleTree
   let signature: [UInt8]?
   /// Number of leading blocks that the live state still has unchanged.
@@ -13,7 +13,7 @@ final class LogSnapshot: NodeReader {
   private var blocks: [UInt64: [UInt8]] = [:]
   private var nodes: [UInt64: TreeNode] = [:]
 
-  init(_ state: LogState) throws {
+  init(_ state: AreaState) throws {
     self.state = state
     tree = state.tree
     signature = try state.signature()
@@ -52,7 +52,7 @@ final class LogSnapshot: NodeReader {
   }
 
   /// Goes on in another state, if that begins with all blocks of the snapshot, or with those below its draft.
-  func move(to other: LogState) throws -> Bool {
+  func move(to other: AreaState) throws -> Bool {
     guard let length = try other.begins(with: tree) ? tree.length : baseLength(in: other) else { return false }
     (state, compatibleLength) = (other, length)
     other.snapshots.append(WeakBox(value: self))
@@ -80,13 +80,13 @@ final class LogSnapshot: NodeReader {
   }
 
   /// The number of blocks below the draft; nil unless `other` is known to have the same ones.
-  private func baseLength(in other: LogState) throws -> UInt64? {
+  private func baseLength(in other: AreaState) throws -> UInt64? {
     guard let base, try other.begins(with: base.tree) else { return nil }
     return base.length
   }
 }
 
-extension LogState {
+extension AreaState {
   fileprivate func begins(with start: MerkleTree) throws -> Bool {
     try length >= start.length && start.roots.allSatisfy { try node(at: $0.index) == $0 }
   }

@@ -19,9 +19,9 @@ public final class StoreContext {
   }
   private var outerContext: StoreContext?
   weak var owningAtom: Atom?
-  var states: [AreaID: LogState] = [:]
+  var states: [AreaID: AreaState] = [:]
   /// The default states among them. They are also kept by core, since a core can move to another area (ADR 57).
-  var defaultStates: [CoreID: LogState] = [:]
+  var defaultStates: [CoreID: AreaState] = [:]
   var cores: [CoreID: CoreState] = [:]
   /// Reads a block unless it has other bytes than its hash says; nil for a storage that cannot rot.
   package var soundBlock: ((UInt64, AreaID) throws -> [UInt8]?)?
@@ -48,7 +48,7 @@ public final class StoreContext {
   /// Whether an inner transaction failed after it had changed something. The outer one can then not commit.
   private var isPoisoned = false
   private var changes = 0
-  private var touched: [LogState] = []
+  private var touched: [AreaState] = []
   private var actionsAfterCommit: [() -> Void] = []
   private var actionsAfterRollback: [() -> Void] = []
 
@@ -231,7 +231,7 @@ public final class StoreContext {
   }
 
   /// Records that the open transaction changes a state.
-  func touch(_ state: LogState) {
+  func touch(_ state: AreaState) {
     willChange()
     if !state.isTouched {
       state.isTouched = true
@@ -256,7 +256,7 @@ extension StoreContext {
   func sharedLengthInAtom(_ id: AreaID) -> UInt64? { owningAtom?.overlay.sharedLength(id) }
 
   /// The shared state of an area, refreshed.
-  func state(_ id: AreaID) throws -> LogState {
+  func state(_ id: AreaID) throws -> AreaState {
     if let state = states[id], !state.isDead {
       try state.refresh()
       if state.id == id { return state }
@@ -269,7 +269,7 @@ extension StoreContext {
   }
 
   /// The shared default state of a core, refreshed.
-  func defaultState(of core: CoreID) throws -> LogState {
+  func defaultState(of core: CoreID) throws -> AreaState {
     if let state = defaultStates[core], !state.isDead {
       try state.refresh()
       return state
@@ -279,15 +279,15 @@ extension StoreContext {
   }
 
   /// The default state of a core if it is in memory, and a transaction would neither change it nor wait for the disk.
-  func loadedState(of core: CoreID) -> LogState? {
+  func loadedState(of core: CoreID) -> AreaState? {
     guard kind != nil || !owesDurability && isCurrent, let state = defaultStates[core], !state.isDead, !state.isStale
     else { return nil }
     return state
   }
 
   /// Creates the state of an area that was just read or stored.
-  func adopt(_ area: Area) throws -> LogState {
-    let state = try LogState(area, context: self)
+  func adopt(_ area: Area) throws -> AreaState {
+    let state = try AreaState(area, context: self)
     states[area.id] = state
     if area.name == nil { defaultStates[area.core] = state }
     return state
@@ -318,7 +318,7 @@ extension StoreContext {
   }
 
   /// Makes a rollback of the open transaction forget a draft that it stores.
-  func forgetOnRollback(_ state: LogState) {
+  func forgetOnRollback(_ state: AreaState) {
     afterRollback {
       state.isDead = true
       self.states[state.id] = nil

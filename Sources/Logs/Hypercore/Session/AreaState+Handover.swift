@@ -1,10 +1,10 @@
 /// Lets the default state of one core take the stored entries of another core, which then borrows them
 /// (docs/internals/adr/0057).
-extension LogState {
+extension AreaState {
   /// Takes the first entries of a log that is known to begin with the same blocks.
   ///
   /// - Returns: false, without a change, if the two states cannot share entries.
-  func takeEntries(before length: UInt64, from former: LogState) throws -> Bool {
+  func takeEntries(before length: UInt64, from former: AreaState) throws -> Bool {
     guard length > 0, let storage = storage as? any AreaExchange, former !== self, former.context === context,
       try canShare(), try former.canShare()
     else { return false }
@@ -35,7 +35,7 @@ extension LogState {
   }
 
   /// The default states of other cores that read their first entries from this state.
-  func borrowers() throws -> [LogState] {
+  func borrowers() throws -> [AreaState] {
     try storage.dependents(of: id).filter { $0.name == nil }.map { try context.state($0.id) }
       .filter { $0.area.dependency?.area == id }
   }
@@ -45,7 +45,7 @@ extension LogState {
   }
 
   /// Exchanges the areas of two default states, and moves everything but the first `length` entries of `former` along.
-  private func exchangeArea(with former: LogState, keeping length: UInt64, in storage: any AreaExchange) throws {
+  private func exchangeArea(with former: AreaState, keeping length: UInt64, in storage: any AreaExchange) throws {
     let (small, large) = (id, former.id)
     let ownBorrowers = try storage.dependents(of: small).map { try context.state($0.id) }
     let formerDrafts = try storage.dependents(of: large).filter { $0.name != nil }.map { try context.state($0.id) }

@@ -5,7 +5,7 @@ import HypercoreCrypto
 ///
 /// Changes go to the storage at once, except for the head. The head is signed and written when the transaction commits,
 /// so many appends in one transaction cost one signature.
-final class LogState: NodeReader {
+final class AreaState: NodeReader {
   unowned let context: StoreContext
   var id: AreaID { area.id }
   var area: Area
@@ -103,7 +103,7 @@ final class LogState: NodeReader {
   }
 
   /// The state that stores the first blocks of this one.
-  private func parent(_ dependency: Dependency) throws -> LogState { try context.state(dependency.area) }
+  private func parent(_ dependency: Dependency) throws -> AreaState { try context.state(dependency.area) }
 
   // MARK: Reading
 

@@ -1,7 +1,7 @@
 import HypercoreCrypto
 
 /// Changes to one state. Everything except the head goes to the storage at once.
-extension LogState {
+extension AreaState {
   /// The source of the new head's signature.
   enum Signing {
     /// Keep the old signature, if any.

@@ -1,10 +1,10 @@
 /// Looks at the entries of a state, of which the first ones may be stored in the area of another state.
-extension LogState {
+extension AreaState {
   /// The number of leading entries that another area stores.
   var borrowedLength: UInt64 { area.dependency?.length ?? 0 }
 
   /// The state that stores the first entries of this state, if there is one.
-  func lender() throws -> LogState? { try area.dependency.map { try context.state($0.area) } }
+  func lender() throws -> AreaState? { try area.dependency.map { try context.state($0.area) } }
 
   /// The indexes of the stored blocks in a range, ascending, at most `limit`.
   func blockIndexes(_ range: Range<UInt64>, limit: Int = .max) throws -> [UInt64] {
@@ -62,7 +62,7 @@ extension LogState {
   }
 
   /// Adds the blocks and nodes of a range that another state of the same log has, and keeps the own ones.
-  func merge(_ range: Range<UInt64>, from source: LogState) throws {
+  func merge(_ range: Range<UInt64>, from source: AreaState) throws {
     // A state with all blocks has all nodes, too, so its entries can replace the own ones.
     if try area.dependency == nil && (length <= range.lowerBound || source.hasBlocks(range)) {
       context.touch(self)

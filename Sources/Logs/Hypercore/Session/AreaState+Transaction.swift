@@ -1,4 +1,4 @@
-extension LogState {
+extension AreaState {
   /// Writes the record of the area. Must be called once per transaction, right before the commit.
   func store() throws {
     if isDead { return }

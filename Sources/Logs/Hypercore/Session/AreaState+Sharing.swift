@@ -1,9 +1,9 @@
 /// Content that states share: drafts share the start of their parent, and snapshots share the blocks of the live state.
-extension LogState {
+extension AreaState {
   // MARK: Drafts
 
   /// Extends this state to a longer tree, with the blocks and nodes of another state.
-  func extend(to new: MerkleTree, from source: LogState, _ signing: Signing) throws {
+  func extend(to new: MerkleTree, from source: AreaState, _ signing: Signing) throws {
     context.touch(self)
     let start = tree.length
     try copy(start..<new.length, from: source)
@@ -29,7 +29,7 @@ extension LogState {
   }
 
   /// Replaces the whole content by a reference to the first `length` blocks of `parent`.
-  func rebase(onto parent: LogState, length: UInt64) throws {
+  func rebase(onto parent: AreaState, length: UInt64) throws {
     let new = try parent.tree(at: length)
     let shared = try commonLength(with: parent, limit: min(length, tree.length))
     context.touch(self)
@@ -66,7 +66,7 @@ extension LogState {
   }
 
   /// The length of the common start of two states. It may be too short, because only whole roots are compared.
-  func commonLength(with other: LogState, limit: UInt64) throws -> UInt64 {
+  func commonLength(with other: AreaState, limit: UInt64) throws -> UInt64 {
     var common: UInt64 = 0
     for index in FlatTree.Roots(from: 0, to: limit) {
       guard let mine = try node(at: index), try other.node(at: index) == mine else { break }
@@ -100,7 +100,7 @@ extension LogState {
   }
 
   /// Copies a range of blocks, and the nodes above them, from the area with which this state shared them.
-  func adopt(_ range: Range<UInt64>, from parent: LogState) throws {
+  func adopt(_ range: Range<UInt64>, from parent: AreaState) throws {
     context.touch(self)
     recent.removeAll()
     try copy(range, from: parent)
@@ -116,7 +116,7 @@ extension LogState {
   }
 
   /// Copies the stored entries of a range, including those of the areas on which the source is layered.
-  func copy(_ range: Range<UInt64>, from source: LogState) throws {
+  func copy(_ range: Range<UInt64>, from source: AreaState) throws {
     var range = range
     if let dependency = source.area.dependency, range.lowerBound < dependency.length {
       let shared = range.clamped(to: 0..<dependency.length)
