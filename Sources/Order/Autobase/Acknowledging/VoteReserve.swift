@@ -28,6 +28,11 @@ package struct VoteReserve {
     holdEnd = nil
     guard let clocks, clocks.hasOpenValues else { return }
     let own = clocks.indexers[clocks.own]
+    // A foreign indexer answers only an entry that has seen an open value, and not one that has only carried signatures.
+    let hasSeenOpenValue = zip(clocks.indexers, own.seen).contains { indexer, seen in
+      indexer.oldestOpenValue ?? .max <= seen
+    }
+    guard hasSeenOpenValue else { return }
     let news = zip(clocks.indexers, own.seen).filter { indexer, seen in indexer.key != own.key && indexer.length > seen
     }
     let wouldCross =

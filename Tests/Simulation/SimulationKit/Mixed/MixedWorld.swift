@@ -51,7 +51,7 @@ package final class MixedWorld {
       expected += writers.count
     }
     let start = world.scheduler.now
-    try world.wait(seconds: 5, every: 5_000, "\(expected) puts are signed") {
+    try world.wait(seconds: 1, every: 5_000, "\(expected) puts are signed") {
       try world.load.acknowledged.count == expected
         && running.allSatisfy { node in
           guard let member = node.process?.node, case let view = try member.base.view(RegistryView.name) else {
