@@ -3,6 +3,7 @@ import CompactEncoding
 import Corestore
 import Hypercore
 import Registry
+import TestSupport
 import Testing
 
 @testable import RegistryNode
@@ -150,6 +151,31 @@ import Testing
     try beginRest()
     try withExtendedLifetime(ask("wait-signed", at: replica)) { try cluster.run(0) }
     #expect(try isAllSigned())
+  }
+
+  @Test func aRequestPassesThroughTheStagesOfANode() throws {
+    try found(2)
+    let directory = TemporaryDirectory()
+    func open() throws -> Corestore { try Corestore(directory: directory.path) }
+    _ = try RegistryNode(open(), bootstrap: first.node.base.key)
+    let staged = try cluster.addStages(in: directory.path, open: open)
+    for other in 0..<2 { cluster.connect(2, other) }
+    try first.node.base.append(RegistryOperation.addWriter(WriterKey(try #require(staged.node.localKey))).encoded())
+    first.driver.committed(at: cluster.now)
+    try #require(try cluster.run { first.node.base.activeIndexerCount == 3 })
+    try cluster.run(10_000)
+    // Without the second node, each put needs a vote of the `order` stage.
+    try cluster.stop(1)
+    func isSigned() throws -> Bool { try first.status().signedLength == first.status().viewLength }
+    try put("first")
+    try cluster.run(30)
+    try #require(try isSigned())
+    try put("second")
+    try cluster.run(30)
+    try #require(try !isSigned())
+    try withExtendedLifetime(ask("wait-signed", at: staged)) { try cluster.run(30) }
+    #expect(try isSigned())
+    try cluster.stop(1)
   }
 
   @Test func aChangeOfTheMembersEndsTheRest() throws {

@@ -135,6 +135,8 @@ final class RegistryCluster {
       let start = now()
       _ = try call("put-entry", entry)
       latency.acknowledged.append((now() - start) * 1000)
+      // Indexers vote at once only if a caller waits.
+      _ = try call("wait-signed", [])
       try wait(in: view) { $0 > before }
       latency.signed.append((now() - start) * 1000)
       // Members still exchange their last signatures.
@@ -159,6 +161,7 @@ final class RegistryCluster {
       }
     }
     let length = try status().viewLength
+    _ = try call("wait-signed", [])
     try wait(in: view) { $0 >= length }
     return Sample(operations: Double(number), seconds: now() - start)
   }

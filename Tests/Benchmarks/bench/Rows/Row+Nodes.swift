@@ -31,6 +31,14 @@ extension Row {
       return Pair(
         ours: { try cluster.puts(2_000, inFlight: window) }, limit: { try etcd.puts(2_000, inFlight: window) })
     },
+    Row(
+      name: "node-etcd-stream", title: "3 processes, each put when the one before is on disk, until all are signed",
+      limit: "etcd with 3 nodes, one put after the other by gRPC"
+    ) { workspace in
+      let etcd = try EtcdCluster(workspace)
+      let cluster = try RegistryCluster(workspace)
+      return Pair(ours: { try cluster.puts(500, inFlight: 1) }, limit: { try etcd.puts(500, inFlight: 1) })
+    },
     fresh(
       "node-fresh", "median", .milliseconds, ours: { .quantity(median(try $0.times(500, $1))) },
       theirs: { .quantity(median(try $0.gets(500))) }),

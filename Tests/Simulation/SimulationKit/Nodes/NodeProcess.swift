@@ -28,8 +28,11 @@ final class NodeProcess {
   /// The calls that have arrived in this step.
   private var asked: [RequestScheduler.Request] = []
   private var answers: [() -> Void] = []
-  /// Simulated steps are short, so a far smaller backlog than at a server goes to the worker.
-  private lazy var applier = BackgroundApplier(driver, limit: 16) { [unowned self] in startWorker($0) }
+  /// A world with faults gives far smaller backlogs to the worker than a server does, or it would never use one. In a timed
+  /// world, that would slow down the usual steps.
+  private lazy var applier = BackgroundApplier(driver, limit: owner.world.isTimed ? BackgroundApplier.usualLimit : 16) {
+    [unowned self] in startWorker($0)
+  }
 
   init(_ owner: SimulatedNode) throws {
     self.owner = owner
@@ -40,8 +43,7 @@ final class NodeProcess {
     node.run = owner.run
     var settings = NodeDriver.Settings()
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
-    let isTimed = owner.world.definition != nil || owner.world.foreigner != nil
-    settings.acknowledging.intervalMilliseconds = isTimed ? 10 : 200
+    settings.acknowledging.intervalMilliseconds = owner.world.isTimed ? 10 : 200
     if owner.world.nonParticipant == owner.index { settings.writeDelayMilliseconds = 0 }
     if !owner.world.reservesVotes { settings.voteReserveMilliseconds = 0 }
     // Without a timer, the driver casts no votes of its own.

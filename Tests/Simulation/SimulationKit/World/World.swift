@@ -33,12 +33,14 @@ public final class World {
   var nonParticipant: Int?
   /// The index of a node that has only the reference's rules: see ``MixedWorld``.
   var foreigner: Int?
+  /// Whether the world checks how soon writes are signed, so that its nodes need the settings of real ones.
+  var isTimed: Bool { definition != nil || foreigner != nil }
   /// False takes a guard out, to show that worlds notice: votes then cross those of that node.
   package var reservesVotes = true
   /// False takes a guard out, to show that worlds notice: a machine that is rolled back then seems not to have rebooted.
   package var noticesReboots = true
   /// Every fourth registry whose nodes connect by address is private.
-  var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil && foreigner == nil }
+  var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && !isTimed }
   /// The rights that the operator has given at all nodes.
   let rights = Rights(RegistryRights(unnamedWriters: .all, administrators: [Fixed32()]))
   var generator: SeededGenerator
@@ -220,7 +222,7 @@ public final class World {
   /// The time limit to agree after the last fault.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
-  var timersPerSecond: Int { definition == nil && foreigner == nil ? 100 : 500 }
+  var timersPerSecond: Int { isTimed ? 500 : 100 }
 
   /// Runs until a condition is met; otherwise throws a violation after the given time.
   ///
