@@ -52,10 +52,13 @@ import Glibc
   }
 
   @Test func theOperatorRunsTheRealPlans() throws {
-    let counts = try World(WorldSettings(seed: 5, minutes: 1, faults: [.loss, .quorum])).run().faultCounts
-    for name in ["recover-quorum", "rotate", "background"] {
-      #expect(counts.contains { $0.hasPrefix(name + ":") }, "\(counts)")
+    // Which world has which event changes with the code, so worlds run until each event has occurred.
+    var missing: Set = ["recover-quorum", "rotate", "background"]
+    for seed: UInt64 in 1...10 where !missing.isEmpty {
+      let counts = try World(WorldSettings(seed: seed, minutes: 1, faults: [.loss, .quorum])).run().faultCounts
+      missing.subtract(counts.map { String($0.prefix { $0 != ":" }) })
     }
+    #expect(missing.isEmpty)
   }
 
   @Test func aForeignIndexerFallsSilentOnlyIfVotesCross() throws {

@@ -72,8 +72,7 @@ extension Autobase {
   fileprivate var hasUrgentVotes: Bool {
     let areIndexersChanging = !info.indexers.lazy.map(\.key).elementsEqual(
       linearizer.consensus.indexers.lazy.map(\.key))
-    let isMergingBacklog = !intake.limits.isEmpty
-    return areIndexersChanging || isMergingBacklog || owesLinkToNewCore
+    return areIndexersChanging || owesLinkToNewCore
   }
 
   /// Whether a writer that passes the test has entries in the graph that are not final.

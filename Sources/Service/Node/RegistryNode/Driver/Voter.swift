@@ -130,9 +130,15 @@ final class Voter {
   private func pace(at now: UInt64) {
     pacer.update(base, now: now) {
       let isTakingTurns = permit != nil
-      // Somebody may be waiting at a member that has no way to say so.
-      return isTakingTurns || base.hasOpenEntries { $0 != node.localKey && !abilities(of: $0, now).requestsVotes }
+      return isTakingTurns || base.hasOpenEntries { needsPromptAnswers($0, now) }
     }
+  }
+
+  /// Whether the entries of a writer must not wait for the end of a rest. Each piece of a backlog needs a round of votes, and
+  /// at a member that cannot request votes, somebody may be waiting.
+  private func needsPromptAnswers(_ writer: Fixed32, _ now: UInt64) -> Bool {
+    guard writer != node.localKey else { return false }
+    return isMerging(writer, now) || !abilities(of: writer, now).requestsVotes
   }
 
   private func updatePermit(at now: UInt64) {
