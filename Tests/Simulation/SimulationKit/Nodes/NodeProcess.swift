@@ -132,6 +132,8 @@ final class NodeProcess {
   }
 
   func expire() throws {
+    // While its worker has the store, the driver asks every 10 ms whether it may write again.
+    if case .waiting = node.base.delegation { owner.ringWasWork() }
     if let time = driver.nextDeadline, time <= now { assembly.step { driver.expire(at: now) } }
     for connection in connections where connection.reviewTime ?? .max <= now {
       connection.reviewTime = now + 1_000
