@@ -49,14 +49,20 @@ package struct VoteReserve {
 
     if entry.expectsAnswer, news.contains(where: { hasAnswered($0) && isForeign($0.key) }) {
       entry.expectsAnswer = false
-      // A slow answer is remembered for some time, since the answers come at random moments.
-      answerMilliseconds = max(now - min(now, entry.time), (answerMilliseconds ?? 0) * 15 / 16)
+      noteAnswer(after: now - min(now, entry.time))
     }
     let wouldCross = !news.isEmpty && news.allSatisfy { !hasAnswered($0) && isForeign($0.key) }
     guard clocks.hasOpenValues, wouldCross else { return }
     let end = entry.waitEnd ?? now + waitMilliseconds(isAnswerCertain: Self.hasSeenOpenValue(clocks))
     entry.waitEnd = end
     if now < end { holdEnd = end }
+  }
+
+  private mutating func noteAnswer(after milliseconds: UInt64) {
+    // An answer that takes longer than any wait shows an outage, and says nothing about the next answer.
+    guard milliseconds <= patienceMilliseconds else { return }
+    // A slow answer is remembered for some time, since the answers come at random moments.
+    answerMilliseconds = max(milliseconds, (answerMilliseconds ?? 0) * 15 / 16)
   }
 
   private func newestEntry(in clocks: IndexerClocks, now: UInt64) -> OwnEntry {

@@ -20,7 +20,9 @@ package struct IndexerClocks: Equatable, Sendable {
   package let own: Int
   /// Whether a value or a change of the indexers waits to become final.
   package let hasOpenValues: Bool
+}
 
+extension IndexerClocks {
   /// The clocks in a writer's graph, or nil unless that writer is one of several indexers.
   ///
   /// - Parameter isChanging: whether a change of the indexers is open. The change must become final as a value must.
