@@ -54,8 +54,7 @@ struct StatusCommand: ParsableCommand {
     // Create the watcher before the first look, so that it does not miss a commit in between.
     let directory = try sources.location.resolve().path
     let watcher = waitIndexed || waitSynced ? StoreWatcher(directory: directory) : nil
-    if waitIndexed { LiveStatus.requestVotes(directory: directory) }
-    let status = try watcher.map { try wait(store, $0) } ?? look(store)
+    let status = try watcher.map { try wait(store, in: directory, $0) } ?? look(store)
     try write(status, lastSeen(status, store), MoreWait.disk(directory)) {
       let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: Self.answerMilliseconds)
       return (try WriterNames(store), answer.status)
@@ -89,7 +88,7 @@ struct StatusCommand: ParsableCommand {
   }
 
   /// Checks the status after every commit until nothing is missing.
-  private func wait(_ store: Corestore, _ watcher: StoreWatcher) throws -> AutobaseStatus {
+  private func wait(_ store: Corestore, in directory: String, _ watcher: StoreWatcher) throws -> AutobaseStatus {
     let clock = ContinuousClock()
     let deadline = clock.now + .milliseconds(try Settings.timeoutMilliseconds(timeout))
     while true {
@@ -102,6 +101,8 @@ struct StatusCommand: ParsableCommand {
           .temporary, "timed out: the base still waits for \(waits[0])",
           hints: waits.dropFirst().map { "and for \($0)" })
       }
+      // The goal moves while others write, so one request for votes at the start would not be enough.
+      if waitIndexed { LiveStatus.requestVotes(directory: directory) }
       _ = watcher.wait(timeoutMilliseconds: Int(min(rest.rounded(.up), 60_000)))
       try store.checkFiles()
     }
