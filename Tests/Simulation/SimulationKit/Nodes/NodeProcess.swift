@@ -131,9 +131,15 @@ final class NodeProcess {
       + "\(String(describing: replicator.nextDeadline)), peers \(String(describing: wiring.nextDeadline)), problem \(problem)"
   }
 
+  /// When the timer last rang while the worker had the store.
+  private var lastPollOfWorker: UInt64 = 0
+
   func expire() throws {
     // While its worker has the store, the driver asks every 10 ms whether it may write again.
-    if case .waiting = node.base.delegation { owner.ringWasWork() }
+    if case .waiting = node.base.delegation, now >= lastPollOfWorker + 10 {
+      lastPollOfWorker = now
+      owner.ringWasWork()
+    }
     if let time = driver.nextDeadline, time <= now { assembly.step { driver.expire(at: now) } }
     for connection in connections where connection.reviewTime ?? .max <= now {
       connection.reviewTime = now + 1_000
