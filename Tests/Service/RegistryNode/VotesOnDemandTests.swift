@@ -124,6 +124,42 @@ import Testing
     #expect(try isAllSigned())
   }
 
+  /// Sends each put when the last one is signed at its node, without a request for votes.
+  ///
+  /// - Returns: the time that the puts have taken.
+  private func putAndWatchSignedView(count: Int) throws -> UInt64 {
+    let start = cluster.now
+    for number in 0..<count {
+      try put("watched \(number)")
+      while try first.status().signedLength < first.status().viewLength { try cluster.run(1) }
+      try cluster.run(2)
+    }
+    return cluster.now - start
+  }
+
+  @Test func aWriterThatWatchesTheSignedViewRarelyWaitsForARest() throws {
+    try found()
+    cluster.latencyMilliseconds = 1
+    // With a rest before each put, they would take more than 20 s.
+    #expect(try putAndWatchSignedView(count: 200) < 3_000)
+  }
+
+  @Test(arguments: [2, 20]) func aStreamAfterSuchAWriterSoonNeedsFewVotesAgain(gap: UInt64) throws {
+    try found()
+    cluster.latencyMilliseconds = 1
+    _ = try putAndWatchSignedView(count: 5)
+    func stream(_ numbers: Range<Int>) throws {
+      for number in numbers {
+        try put("entry \(number)")
+        try cluster.run(gap)
+      }
+    }
+    try stream(0..<60)
+    let before = entryCount
+    try stream(60..<260)
+    #expect(entryCount - before <= (gap == 2 ? 260 : 360))
+  }
+
   @Test(arguments: 0..<3) func aCallerThatWaitsEndsTheRest(node: Int) throws {
     try found()
     try beginRest()

@@ -10,10 +10,16 @@ package import ByteCoding
 /// for each spacing. The indexers see a round end at about the same time, which keeps their rests in step without a message.
 ///
 /// A *request* says that somebody waits. It ends the rest, and for a short time none begins.
+///
+/// A writer that watches the signed view before its next write also waits, but sends no request. A rest then gathers only that
+/// single write, and saves nothing. So after such a rest the indexer takes none for a while, unless a write arrives during a round.
 package struct VotePacer {
   /// How long a request counts. The request may overtake the entries that it is about, and a caller that has waited once
   /// will probably wait again.
   package static let requestMilliseconds: UInt64 = 150
+
+  /// For how many spacings the indexer takes no rest after a rest that has gathered only one write.
+  private static let skippedRestCount: UInt64 = 10
 
   private enum Phase {
     /// No round runs, since no value is open or a request counts.
@@ -29,6 +35,12 @@ package struct VotePacer {
   private var nextRoundTime: UInt64 = 0
   /// When the last request stops counting.
   private var requestEnd: UInt64 = 0
+  /// Until when a round that leaves no value open is followed by no rest.
+  private var skippingEnd: UInt64 = 0
+  /// The total length of the views at the last update. It grows with each write, whether or not the write is still open.
+  private var viewLength: UInt64 = 0
+  /// How often writes have arrived since the last round ended; nil if that round has left values open.
+  private var arrivalCount: Int?
 
   /// - Parameter spacingMilliseconds: the length of a rest; 0 for none.
   package init(spacingMilliseconds: UInt64) { self.spacingMilliseconds = spacingMilliseconds }
@@ -44,6 +56,7 @@ package struct VotePacer {
   /// - Parameter isUrgent: whether the owner has a reason of its own against a rest.
   package mutating func update(_ base: Autobase, now: UInt64, isUrgent: () -> Bool) {
     defer { assert(restEnd ?? .max > now, "A rest that has ended would wake the node without end") }
+    countArrival(in: base)
     guard spacingMilliseconds > 0, base.isIndexer, now >= requestEnd else {
       phase = .unpaced
       return
@@ -55,8 +68,10 @@ package struct VotePacer {
         phase = .round(goal)
         return
       }
-      nextRoundTime = now + spacingMilliseconds
+      endRound(leavingValuesOpen: base.hasOpenValues, now: now)
     }
+    let hasRestedForOneWrite = restEnd ?? .max <= now && arrivalCount == 1
+    if hasRestedForOneWrite { skippingEnd = now + Self.skippedRestCount * spacingMilliseconds }
     if !base.hasOpenValues {
       phase = .unpaced
     } else if now < nextRoundTime, !base.hasUrgentVotes, !isUrgent() {
@@ -64,6 +79,19 @@ package struct VotePacer {
     } else {
       phase = .round(SigningGoal(base.info.heads))
     }
+  }
+
+  private mutating func countArrival(in base: Autobase) {
+    let length = base.info.views.reduce(0) { $0 &+ $1.length }
+    if length > viewLength { arrivalCount? += 1 }
+    viewLength = length
+  }
+
+  private mutating func endRound(leavingValuesOpen areValuesOpen: Bool, now: UInt64) {
+    // A write that has arrived during the round has not waited for the round's signatures.
+    if areValuesOpen { skippingEnd = 0 }
+    arrivalCount = areValuesOpen ? nil : 0
+    nextRoundTime = now < skippingEnd ? now : now + spacingMilliseconds
   }
 }
 
