@@ -482,7 +482,7 @@ let package = Package(
       dependencies: [
         "TestSupport", "JSON", "ByteCoding", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Replication", "Transport", "Registry",
-        "RegistryNode", "RegistryClient", "DatabaseNode",
+        "RegistryNode", "RegistryClient", "DatabaseNode", "HTTP", "HubProtocol", "RegistryHTTP",
       ], path: "Tests/Tools/Processes", swiftSettings: settings),
     // The examples of docs/reference/formats, and what comments cite of it.
     .testTarget(

@@ -22,12 +22,15 @@ struct MakeTokenCommand: ParsableCommand {
   @Argument(help: "The name of the token's user, shown as the author of uploads.")
   var name: String
 
-  func validate() throws { try Self.check([right], name) }
-
-  static func check(_ rights: [String], _ name: String) throws {
-    if rights.contains(where: { RightsLine.grant($0) == nil }) {
-      throw ValidationError("--right takes read, write, write:PREFIX or admin")
+  func validate() throws {
+    if ClusterGrant.limits([right]) {
+      throw ValidationError("a permissions file cannot limit reading; `registry-admin grant` takes read:PREFIX")
     }
+    if RightsLine.grant(right) == nil { throw ValidationError("--right takes read, write, write:PREFIX or admin") }
+    try Self.check(name: name)
+  }
+
+  static func check(name: String) throws {
     guard !name.allSatisfy(\.isWhitespace), name.utf8.count <= 200,
       !name.unicodeScalars.contains(where: { $0.value < 32 }),
       !name.contains(where: \.isNewline)

@@ -2,6 +2,7 @@ import ArgumentParser
 import AutobaseOrder
 import Corestore
 import JSON
+import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -16,7 +17,9 @@ struct PrivacyCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("force"), help: "Go on even if that may lock out indexers whose votes are needed.")
+  @Flag(
+    name: .customLong("force"),
+    help: "Go on even if that may lock out indexers whose votes are needed, or ends the limits of tokens.")
   var isForced = false
 
   @Argument(help: "The new setting, for all nodes of the database.")
@@ -32,6 +35,7 @@ struct PrivacyCommand: AuditedCommand {
         let node = try RegistryNode.forTool(store)
         guard try node.isWriter() else { throw Recovery.unwritable(node) }
         if choice == .private { try requireMajority(at: node, live) }
+        if choice == .public, !isForced { try requireNoLimits(at: node) }
         try node.adopt(node.privacy().turned(private: choice == .private))
       }
     }
@@ -55,6 +59,21 @@ struct PrivacyCommand: AuditedCommand {
     Messages.warning(
       "these members are not known to keep it private, as no earlier release and no other program does: "
         + open.joined(separator: ", "))
+  }
+
+  /// Teams with limited tokens rely on their models being hidden, and a public registry hides nothing.
+  private func requireNoLimits(at node: RegistryNode) throws {
+    guard try node.privacy().isPrivate else { return }
+    let now = SystemClock.milliseconds()
+    let limited = try node.settings().holders().filter { holder in
+      holder.grants.contains { $0.isLimited && !$0.hasExpired(at: now) }
+    }
+    guard !limited.isEmpty else { return }
+    throw ToolError(
+      .refused,
+      "anybody could then read every model, although these holders are limited to their prefixes: "
+        + limited.map(\.holderName).joined(separator: ", "),
+      hint: "revoke their grants first, or give --force")
   }
 
   private func requireMajority(at node: RegistryNode, _ live: LiveStatus?) throws {

@@ -29,6 +29,27 @@ import Testing
     #expect(all.bearer(of: "\(key)") == nil)
   }
 
+  @Test func aLimitedGrantIsStoredInWordsThatEarlierReleasesDrop() throws {
+    let rights = ["read:base/", "write:é/"]
+    let stored = ClusterGrant(.init(token: Self.token), rights: rights, expiry: nil).encoded()
+    var reader = Reader(stored.span.bytes)
+    _ = try (reader.bool(), reader.fixed32())
+    let words = try (0..<reader.count()).map { _ in try reader.string() }
+    #expect(words == ["only:read:base/", "only:write:é/"])
+    #expect(words.allSatisfy { RightsLine.grant($0) == nil })
+
+    let grant = try ClusterGrant(decoding: stored)
+    #expect(grant.rights == rights)
+    let bearer = try #require(
+      PermissionTable(.init(unnamedWriters: .none), grant.lines(named: "ci", at: 0)).bearer(of: Self.token))
+    #expect(["base/a", "é/a", "base", "Base/a", "e\u{301}/a"].filter(bearer.grant.maySee) == ["base/a", "é/a"])
+    #expect(["base/a", "é/a"].filter { bearer.grant.refusal(toWrite: $0) == nil } == ["é/a"])
+  }
+
+  @Test func aLimitedGrantGivesAKeyNothing() {
+    #expect(ClusterGrant(.key(key), rights: ["read:base/"], expiry: nil).lines(named: "ci", at: 0) == [])
+  }
+
   /// The hub calls its node on this machine, with the key that stands for a token.
   @Test func aLimitHoldsWhereOthersMayWriteAll() throws {
     let rights = try permits("write:é \(key)", open: .onThisMachine).rights

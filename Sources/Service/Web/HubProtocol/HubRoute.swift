@@ -27,6 +27,14 @@ package enum HubRoute: Equatable, Sendable {
     case squash(branch: String)
     /// The body names the model that they change.
     case duplicate, offerCopies
+
+    /// Whether the answer is given without a look at the model.
+    package var isSameForAllNames: Bool {
+      switch self {
+      case .discussions, .page: true
+      default: false
+      }
+    }
   }
 
   /// Also a data set, by the name of its entry.

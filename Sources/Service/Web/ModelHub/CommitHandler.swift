@@ -34,7 +34,7 @@ struct CommitHandler {
     try create(name, body) {
       let commit = try Commit(creating: body["files"]?.array ?? [], keep: keep)
       let sources = sent(for: commit)
-      defer { uploads.release(commit.hashes) }
+      defer { uploads.release(commit.hashes, of: request.sender) }
       return (commit.message, Plan(try commit.apply(to: []) { sources[$0]?.byteCount }, sources, nil))
     }
   }
@@ -65,15 +65,15 @@ struct CommitHandler {
       throw HubError.bad("private contradicts visibility")
     }
     if visibility == "private" {
-      request.warn(
-        "private means the whole registry: every member, and everyone with a token or key for it, can read every model, "
-          + "since a prefix limits only writes")
+      request.warn(meaningOfPrivate(for: name))
     } else if request.isPrivate, body["visibility"] == "public" {
       request.warn("all models of this registry are private")
     }
     struct Exists: Error { let name: String }
     func checkFree(_ registry: SignedRegistry) throws {
-      guard let found = try registry.model(meantBy: name, owner: nil, followsMoves: false) else { return }
+      guard let found = try registry.model(meantBy: name, owner: nil, followsMoves: false, among: request.maySee) else {
+        return
+      }
       if try registry.notes.ref(found, ModelOperation.main) != nil { throw Exists(name: found) }
       guard try registry.entries.get(name) != nil, try registry.notes.refs(of: name).isEmpty else { return }
       throw HubError.bad("an upload would replace the drive of the entry \(name); \(SignedRegistry.pinning(name))")
@@ -100,6 +100,18 @@ struct CommitHandler {
     }
   }
 
+  /// Who can read a model that its uploader calls private. No holder is named, since teams do not learn of each other.
+  private func meaningOfPrivate(for name: String) -> String {
+    guard request.permits().hasLimitedTokens else {
+      return
+        "private means the whole registry: every member, and everyone with a token or key for it, can read every model, "
+        + "since a prefix limits only writes"
+    }
+    return
+      "private means hidden from strangers, and from tokens that are limited to other prefixes: every member, every "
+      + "key, every token without a limit, and every token with a prefix of \(name) can read it"
+  }
+
   // `delete` and `move` do not follow renames: a cleanup script would hit a model that was moved out of its way.
 
   func delete() throws {
@@ -118,7 +130,7 @@ struct CommitHandler {
     let name = try readerPool.model(meantBy: named("fromRepo"), for: request, followsMoves: false)
     try change("the renaming") { registry in
       try registry.require(name)
-      if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false),
+      if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false, among: request.maySee),
         other == newName || other != name
       {
         throw HubError(409, "there already is a model \(other)")
@@ -211,11 +223,13 @@ struct CommitHandler {
   }
 
   private func keep(_ bytes: [UInt8]) throws -> Fixed32 {
-    try uploads.receive(UInt64(bytes.count), expected: nil) { try bytes.withUnsafeBytes($0) }
+    try uploads.receive(UInt64(bytes.count), expected: nil, from: request.sender) { try bytes.withUnsafeBytes($0) }
   }
 
   private func sent(for commit: Commit) -> [Fixed32: DriveUpdate.Source] {
-    commit.hashes.reduce(into: [:]) { sources, hash in sources[hash] = uploads[.content(hash)].map { .upload($0) } }
+    commit.hashes.reduce(into: [:]) { sources, hash in
+      sources[hash] = uploads[.content(hash, request.sender)].map { .upload($0) }
+    }
   }
 
   func commit(_ name: String, _ branch: String) throws {
@@ -230,7 +244,8 @@ struct CommitHandler {
         throw HubError(412, "another commit came first: \(branch) is at \(head)")
       }
       var sources = sent
-      for (source, hashes) in Dictionary(grouping: commit.hashes.subtracting(sent.keys), by: uploads.source(of:)) {
+      let unsent = commit.hashes.subtracting(sent.keys)
+      for (source, hashes) in Dictionary(grouping: unsent, by: { uploads.source(of: $0, for: request.sender) }) {
         var found =
           try source.flatMap { try registry.has($0) ? readerPool.find(Set(hashes), in: $0, registry) : nil } ?? [:]
         found.merge(try readerPool.find(Set(hashes).subtracting(found.keys), in: name, registry, first: head)) { $1 }
@@ -238,7 +253,7 @@ struct CommitHandler {
       }
       return Plan(try commit.apply(to: parent.version.files) { sources[$0]?.byteCount }, sources, parent.version)
     }
-    uploads.release(commit.hashes)
+    uploads.release(commit.hashes, of: request.sender)
     uploads.endSessions(of: name)
     request.answer([
       "success": true, "commitOid": .string("\(id)"),

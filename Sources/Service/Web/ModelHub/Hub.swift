@@ -73,15 +73,20 @@ package final class Hub: Sendable {
   /// - Parameter stamp: brings the permissions up to date, and returns a number that changes with each commit to the store.
   package func cachedResponse(to head: HTTPRequest, stamp: () throws -> UInt64) -> CachedResponse? {
     guard ResponseCache.isPlain(head), let stamp = try? stamp(),
-      let key = try? cacheKey(head, access.caller(of: head, needing: .read))
+      let key = try? cacheKey(head, caller(of: head, needing: .read))
     else { return nil }
     return responses.response(for: key, at: stamp)
+  }
+
+  /// The hub admits limited tokens, since each of its routes asks ``HubRequest/maySee(_:)``.
+  private func caller(of head: HTTPRequest, needing need: RegistryRights.Need) throws(Access.Denial) -> Access.Caller? {
+    try access.caller(of: head, needing: need, admitsLimited: true)
   }
 
   private func cacheKey(_ head: HTTPRequest, _ caller: Access.Caller?) -> ResponseCache.Key {
     .init(
       target: ExactText(head.target), isHead: head.method == "HEAD", base: access.base(of: head),
-      owner: caller?.grant.owner)
+      owner: caller?.grant.owner, readPrefixes: caller?.grant.readPrefixes?.map(ExactText.init))
   }
 
   /// The handler to run for a request; nil if the request is not for the hub.
@@ -96,11 +101,11 @@ package final class Hub: Sendable {
       }
       if !access.allowedOrigins.isEmpty { transfer.fields["Vary"] = "Origin" }
       let subjects = HubRequest.Subjects()
+      var request = HubRequest(transfer, target, subjects, access)
       do {
-        let (base, isPrivate) = (access.base(of: head), access.isPrivate())
-        try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
+        try answer(routes, &request)
       } catch {
-        var response = response(to: readerPool.namingTrash(in: error, routes))
+        var response = response(to: readerPool.namingTrash(in: error, routes, for: request))
         if response.status == .unauthorized, let text = access.lapse(of: head) {
           // `X-Error-Message` keeps the words that clients know. They print the body after it, and for `HEAD` the warning.
           response.body = HubError(401, text).response().body
@@ -118,17 +123,19 @@ package final class Hub: Sendable {
 
   /// Whether a request in progress is still authorized. A request that is not for the hub is treated as a read.
   package func isStillAuthorized(_ head: HTTPRequest) -> Bool {
-    var need = RegistryRights.Need.read
-    if let (target, routes) = routes(of: head) {
-      if routes.contains(where: { presignedURLs.admits(target, to: $0, hasBegun: true) }) { return true }
-      if routes.allSatisfy(\.writes) { need = .write }
-    }
-    do { _ = try access.caller(of: head, needing: need) } catch { return false }
-    return true
+    do {
+      guard let (target, routes) = routes(of: head) else {
+        _ = try access.caller(of: head, needing: .read)
+        return true
+      }
+      if presignedURLs.pass(in: target, for: routes, hasBegun: true) != nil { return true }
+      _ = try caller(of: head, needing: routes.allSatisfy(\.writes) ? .write : .read)
+      return true
+    } catch { return false }
   }
 
-  private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
-    var (route, request) = (routes[0], request)
+  private func answer(_ routes: [HubRoute], _ request: inout HubRequest) throws {
+    var route = routes[0]
     // A browser's CORS preflight request.
     if request.head.method == "OPTIONS" {
       guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
@@ -142,10 +149,11 @@ package final class Hub: Sendable {
       return try answer(
         action, mayRead ? (try? readerPool.model(insteadOf: name, for: request)) ?? name : name, request)
     }
-    if let admitted = routes.first(where: { presignedURLs.admits(request.target, to: $0, hasBegun: false) }) {
-      route = admitted
+    if let pass = presignedURLs.pass(in: request.target, for: routes, hasBegun: false) {
+      route = pass.route
+      request.caller = pass.caller
     } else {
-      request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
+      request.caller = try caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
       if ResponseCache.isPlain(request.head) {
         let (key, stamp) = (cacheKey(request.head, request.caller), responses.stamp)
         request.cache = { [responses] in responses.insert($0, for: key, readAfter: stamp) }
@@ -153,11 +161,11 @@ package final class Hub: Sendable {
       func exists(_ route: HubRoute) throws -> Bool {
         guard case .model(let name, _) = route else { return false }
         return try readerPool.read(name) {
-          try $0.model(meantBy: name, owner: request.owner, followsMoves: true) != nil
+          try $0.model(meantBy: name, owner: request.owner, followsMoves: true, among: request.maySee) != nil
         }
       }
       if routes.count > 1 { route = try routes.first(where: exists) ?? HubRoute.likeliest(of: routes) }
-      if route.writes { request.caller = try access.caller(of: request.head, needing: .write) }
+      if route.writes { request.caller = try caller(of: request.head, needing: .write) }
     }
     if let known = route.parameters,
       let other = request.target.parameters.first(where: {
@@ -217,6 +225,8 @@ package final class Hub: Sendable {
 
   private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {
     guard !TrashItem.isPlace(name) else { throw HubError.noModel(name) }
+    // This comes before any handler, so that neither the registry nor an upstream is asked for a hidden name.
+    guard request.maySee(name) || action.isSameForAllNames else { throw HubError.noModel(name) }
     let (infoHandler, download) = (
       RepoInfoHandler(request, readerPool, mirrors), DownloadHandler(request, readerPool, mirrors)
     )

@@ -1,5 +1,6 @@
 import HTTP
 import HubProtocol
+import HypercoreCrypto
 import JSON
 import RegistryCalls
 import RegistryHTTP
@@ -20,14 +21,18 @@ struct HubRequest {
   let base: String
   /// Whether the registry is private.
   let isPrivate: Bool
-  /// The authenticated caller; nil if the request has no valid token.
+  /// Gives the present permissions of all callers.
+  let permits: @Sendable () -> PermissionTable
+  /// The holder of the request's token, or the one who has asked for its presigned URL; nil if there is neither.
   var caller: Access.Caller?
   /// Puts a response into the ``ResponseCache``; nil if the request is not of a kind that is cached.
   var cache: ((CachedResponse) -> Void)?
 
-  init(_ transfer: HTTPTransfer, _ target: RequestTarget, _ subjects: Subjects, base: String, isPrivate: Bool) {
+  init(_ transfer: HTTPTransfer, _ target: RequestTarget, _ subjects: Subjects, _ access: Access) {
     (self.transfer, self.target, self.subjects) = (transfer, target, subjects)
-    (self.base, self.isPrivate) = (base, isPrivate)
+    base = access.base(of: transfer.request)
+    isPrivate = access.isPrivate()
+    permits = access.permits
   }
 
   var head: HTTPRequest { transfer.request }
@@ -85,6 +90,15 @@ struct HubRequest {
 
   func warn(_ text: String) { transfer.warn(text) }
 
+  /// Whether the caller may read the model of this stored name. If not, the answer must be the same as if the registry
+  /// had never had that name. A request without a caller is only admitted where anybody may read everything.
+  func maySee(_ name: String) -> Bool { caller?.grant.maySee(name) ?? true }
+
+  var isLimited: Bool { caller?.grant.isLimited == true }
+
+  /// Whose uploads the request adds to, and may use.
+  var sender: Uploads.Sender { caller.flatMap { isLimited ? .limited($0.keyPair.publicKey) : nil } ?? .unlimited }
+
   /// Throws 403 if the caller may not write the model. The node checks this too, but only after the upload.
   func checkRight(toWrite name: String) throws {
     try caller?.grant.refusal(toWrite: name).map { throw HubError(403, $0) }
@@ -124,12 +138,13 @@ struct HubRequest {
 
   func answerWhoAmI() throws {
     guard let caller else { throw HubError(401, Access.Denial.unknownToken) }
-    let token: JSON = [
-      "displayName": .string(caller.grant.name), "role": caller.grant.right == .read ? "read" : "write",
-    ]
+    var token = JSONObject([
+      ("displayName", .string(caller.grant.name)), ("role", caller.grant.right == .read ? "read" : "write"),
+    ])
+    token["readPrefixes"] = caller.grant.readPrefixes.map { .array(Set($0).sorted().map { .string($0) }) }
     answer([
       "type": "user", "name": .string(owner), "fullname": .string(caller.grant.name), "orgs": [],
-      "auth": ["type": "access_token", "accessToken": token],
+      "auth": ["type": "access_token", "accessToken": .object(token)],
     ])
   }
 

@@ -67,7 +67,8 @@ struct RepoListHandler {
     try readerPool.read(nil) { registry in
       var (items, last) = ([Item](), start)
       for _ in 0..<count {
-        last = try registry.notes.name(after: last)
+        // Hidden names do not count, so that none becomes a cursor or shortens a page.
+        repeat { last = try registry.notes.name(after: last) } while last.map(request.maySee) == false
         guard let name = last else { break }
         if HubName.isValid(name), isWanted(name), let item = try Self.item(name, registry.notes) { items.append(item) }
         if items.count == limit { break }
@@ -144,7 +145,7 @@ struct RepoListHandler {
   // MARK: For the web UI
 
   func summariesByName() throws {
-    let names = request.all("name").filter { !TrashItem.isPlace($0) }
+    let names = request.all("name").filter { !TrashItem.isPlace($0) && request.maySee($0) }
     guard names.count <= 100 else { throw HubError.tooLarge("a request names at most 100 entries") }
     let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item($0, registry.notes) } }
     request.answer(
@@ -167,7 +168,7 @@ struct RepoListHandler {
 
   func trash() throws {
     let (items, details, length) = try readerPool.read(nil) { registry in
-      let items = try registry.notes.trash()
+      let items = try registry.notes.trash().filter { request.maySee($0.name) }
       let details = try items.map { item in
         (
           count: try registry.notes.standings(of: item.place).count(where: \.standing.isFinished),

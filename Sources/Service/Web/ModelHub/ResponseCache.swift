@@ -14,6 +14,8 @@ final class ResponseCache: Sendable {
     let isHead: Bool
     /// The server's address as the client knows it, and the owner that the client's token implies.
     let (base, owner): (String, String?)
+    /// The limit of the client's token. A response is only given to tokens that may see the same models.
+    let readPrefixes: [ExactText]?
   }
 
   private struct Content {

@@ -76,7 +76,9 @@ final class StoreReaderPool: @unchecked Sendable {
 
   func catchUp(for request: HubRequest) throws {
     let client = try client()
-    try borrow { RegistryAccess(.store($0, client: { client })) }.catchUp { try request.transfer.checkWaiting() }
+    var access = try borrow { RegistryAccess(.store($0, client: { client })) }
+    access.quotesStatus = !request.isLimited
+    try access.catchUp { try request.transfer.checkWaiting() }
   }
 
   func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
@@ -116,7 +118,9 @@ final class StoreReaderPool: @unchecked Sendable {
 
   /// A reader outside the pool, and a client of the node with the caller's permissions, for requests that write.
   func access(for caller: PermissionTable.Bearer?) throws -> RegistryAccess {
-    try access(as: caller?.keyPair ?? anonymousKeyPair)
+    var access = try access(as: caller?.keyPair ?? anonymousKeyPair)
+    access.quotesStatus = caller?.grant.isLimited != true
+    return access
   }
 
   /// A reader outside the pool, and a client of the node with the node's own permissions.

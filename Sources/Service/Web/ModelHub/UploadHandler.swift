@@ -57,9 +57,9 @@ struct UploadHandler {
     }
     try Publisher.checkReplicas(readerPool.access(for: request.caller))
     // Check for space now, since Xet clients do not show the error messages of upload requests.
-    try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
+    try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name, from: request.sender))
     // Only a warning, since the client may not use Xet, and a file of the same size may be unchanged.
-    if case let most = 2 * uploads.missingByteCount(of: largeSizes, for: name), most > 0,
+    if case let most = 2 * uploads.missingByteCount(of: largeSizes, for: name, from: request.sender), most > 0,
       let shortage = uploads.shortage(of: most)
     {
       request.warn("this upload may fail: \(shortage); \(Self.xetSpace)")
@@ -79,7 +79,7 @@ struct UploadHandler {
     _ = try HubName.name(of: "", type: body["target"]?["type"]?.string)
     let hashes = try (body["files"]?.array ?? []).map { try Fixed32(sha256: $0["sha256"]?.string) }
     let found = try readerPool.read(name) { try readerPool.find(Set(hashes), in: name, $0) }
-    uploads.note(found.keys, in: name)
+    uploads.note(found.keys, in: name, for: request.sender)
     let failed = hashes.filter { found[$0] == nil }.map { hash -> JSON in
       ["sha256": .string("\(hash)"), "error": .string("\(name) has no such file")]
     }
@@ -111,7 +111,7 @@ struct UploadHandler {
     }
     let answers = objects.map { hash, size -> JSON in
       var answer = JSONObject([("oid", .string("\(hash)")), ("size", .count(size))])
-      if uploads[.content(hash)] == nil, !known.contains(hash) {
+      if uploads[.content(hash, request.sender)] == nil, !known.contains(hash) {
         let query = presignedURLs.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24, of: request.caller)
         answer["actions"] = ["upload": ["href": .string(request.address("api/lfs", "\(hash)") + query)]]
       }
@@ -132,7 +132,7 @@ struct UploadHandler {
     guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
       throw HubError.bad("the body does not have the size that was named")
     }
-    try uploads.receive(size, expected: Fixed32(sha256: hash), request.transfer.read)
+    try uploads.receive(size, expected: Fixed32(sha256: hash), from: request.sender, request.transfer.read)
     request.answer([:])
   }
 
@@ -151,7 +151,7 @@ struct UploadHandler {
   }
 
   func xorb(_ name: String, of session: String) throws {
-    let name = try Uploads.Name.xorb(session: Fixed32(sha256: session), Fixed32(sha256: name))
+    let name = try Uploads.Name.xorb(session: Fixed32(sha256: session), Fixed32(sha256: name), request.sender)
     let size = request.transfer.byteCount.map { UInt64($0) } ?? Xorb.maximumByteCount
     guard size <= Xorb.maximumByteCount else { throw HubError.tooLarge("a xorb has at most 65 MiB") }
     var xorb = Xorb()
@@ -172,12 +172,14 @@ struct UploadHandler {
     try request.transfer.read { bytes += $0.prefix(Shard.maximumByteCount - bytes.count) }
     let (decoder, files) = (ChunkDecoder(), try Shard(bytes).files)
     // Skip files that `main` has already. The client learns only now that they are unchanged, and will not commit them.
-    let present = Set(
-      uploads.model(of: session).flatMap { try? readerPool.listing($0, ModelOperation.main) }?.files.map(\.hash) ?? [])
-    for file in files where file.hash.map({ !present.contains($0) && uploads[.content($0)] == nil }) ?? true {
-      try uploads.receive(file.byteCount, expected: file.hash) { write in
+    let model = uploads.model(of: session).flatMap { request.maySee($0) ? $0 : nil }
+    let present = Set(model.flatMap { try? readerPool.listing($0, ModelOperation.main) }?.files.map(\.hash) ?? [])
+    let sender = request.sender
+    for file in files where file.hash.map({ !present.contains($0) && uploads[.content($0, sender)] == nil }) ?? true {
+      try uploads.receive(file.byteCount, expected: file.hash, from: sender) { write in
         for piece in file.pieces {
-          guard let xorb = uploads[.xorb(session: session, piece.xorb)], piece.chunks.upperBound <= xorb.chunks.count
+          guard let xorb = uploads[.xorb(session: session, piece.xorb, sender)],
+            piece.chunks.upperBound <= xorb.chunks.count
           else {
             throw HubError.bad("the shard names chunks that have not arrived here, or too long ago: upload again")
           }
@@ -193,7 +195,7 @@ struct UploadHandler {
         }
       }
     }
-    uploads.release(files.flatMap { $0.pieces.map { .xorb(session: session, $0.xorb) } })
+    uploads.release(files.flatMap { $0.pieces.map { .xorb(session: session, $0.xorb, sender) } })
     request.answer(["result": 1])
   }
 }

@@ -16,10 +16,19 @@ import Transport
 ///
 /// Only this process knows what is in it, so it is emptied at the start. Clients send again what is missing.
 final class Uploads: Sendable {
+  /// Who has sent an item, and may use it. A commit names contents by their hashes, and knowing a hash is no permission
+  /// to read. So each limited token has items of its own.
+  enum Sender: Hashable {
+    /// The node itself, and all callers that may read everything.
+    case unlimited
+    /// A limited token, by its caller key.
+    case limited(Fixed32)
+  }
+
   enum Name: Hashable {
-    case content(Fixed32)
+    case content(Fixed32, Sender = .unlimited)
     /// A xorb, Xet's bundle of chunks. Clients rely on the server keeping all xorbs of a session, which the URL names.
-    case xorb(session: Fixed32, Fixed32)
+    case xorb(session: Fixed32, Fixed32, Sender)
   }
 
   /// A temporary file, which counts toward the limit and is deleted when this object is released.
@@ -68,7 +77,7 @@ final class Uploads: Sendable {
   /// For each token and model, the Xet session whose xorbs are all still stored. A client that rejoins it skips them.
   private let sessions = Mutex([[String]: Fixed32]())
   /// The models from which clients have said that they will copy contents.
-  private let sources = Mutex([Fixed32: String]())
+  private let sources = Mutex([Name: String]())
   private let usedByteCount = Atomic(UInt64(0))
   /// The disk space reserved for the remaining bytes of uploads in progress.
   private let promisedByteCount = Mutex(UInt64(0))
@@ -96,7 +105,7 @@ final class Uploads: Sendable {
   func add(_ item: Item, as name: Name) {
     var item = item
     item.endTime = TransportLoop.now + Self.lifetime.unused
-    if case .xorb(let session, _) = name { prolong(session, isNeeded: false) }
+    if case .xorb(let session, _, _) = name { prolong(session, isNeeded: false) }
     let isFirst = items.withLock { $0.updateValue(item, forKey: name) == nil && $0.count == 1 }
     guard isFirst else { return }
     Task.detached { [self] in
@@ -109,7 +118,7 @@ final class Uploads: Sendable {
   }
 
   /// Marks contents as consumed by a commit, so that they expire soon.
-  func release(_ hashes: Set<Fixed32>) { release(hashes.map { .content($0) }) }
+  func release(_ hashes: Set<Fixed32>, of sender: Sender = .unlimited) { release(hashes.map { .content($0, sender) }) }
 
   func release(_ names: [Name]) {
     items.withLock { items in
@@ -123,10 +132,9 @@ final class Uploads: Sendable {
   /// Extends the lifetime of a session's consumed xorbs, since a later file of the upload may use the same chunks.
   private func prolong(_ session: Fixed32, isNeeded: Bool) {
     items.withLock { items in
-      for case .xorb(session, let hash) in Array(items.keys) where items[.xorb(session: session, hash)]?.isUsed == true
-      {
-        items[.xorb(session: session, hash)]?.endTime =
-          TransportLoop.now + (isNeeded ? Self.lifetime.unused : Self.lifetime.used)
+      for name in Array(items.keys) {
+        guard case .xorb(session, _, _) = name, items[name]?.isUsed == true else { continue }
+        items[name]?.endTime = TransportLoop.now + (isNeeded ? Self.lifetime.unused : Self.lifetime.used)
       }
     }
   }
@@ -146,12 +154,12 @@ final class Uploads: Sendable {
   /// Ends the Xet sessions of a model, so that their xorbs can be deleted to make room for the next upload.
   func endSessions(of model: String) { sessions.withLock { $0 = $0.filter { $0.key[1] != model } } }
 
-  func source(of hash: Fixed32) -> String? { sources.withLock { $0[hash] } }
+  func source(of hash: Fixed32, for sender: Sender) -> String? { sources.withLock { $0[.content(hash, sender)] } }
 
-  func note(_ hashes: some Sequence<Fixed32>, in model: String) {
+  func note(_ hashes: some Sequence<Fixed32>, in model: String, for sender: Sender) {
     sources.withLock { sources in
       if sources.count >= Self.itemCount { sources = [:] }
-      for hash in hashes { sources[hash] = model }
+      for hash in hashes { sources[.content(hash, sender)] = model }
     }
   }
 
@@ -164,7 +172,7 @@ final class Uploads: Sendable {
       for name in gone.keys { items[name] = nil }
       return (gone, items.isEmpty)
     }
-    let ended = Set(gone.keys.compactMap { if case .xorb(let session, _) = $0 { session } else { nil } })
+    let ended = Set(gone.keys.compactMap { if case .xorb(let session, _, _) = $0 { session } else { nil } })
     sessions.withLock { $0 = $0.filter { !ended.contains($0.value) } }
     return !isEmpty
   }
@@ -207,7 +215,7 @@ final class Uploads: Sendable {
   }
 
   /// Estimates the bytes still to be uploaded for files of these sizes. An interrupted upload may have left some here.
-  func missingByteCount(of sizes: [UInt64], for model: String) -> UInt64 {
+  func missingByteCount(of sizes: [UInt64], for model: String, from sender: Sender) -> UInt64 {
     let own = Set(sessions.withLock { $0.filter { $0.key[1] == model }.values })
     var (counts, missing) = (
       Dictionary(sizes.map { ($0, 1) }, uniquingKeysWith: +), sizes.reduce(0) { min($0 + $1, 1 << 60) }
@@ -215,8 +223,8 @@ final class Uploads: Sendable {
     items.withLock { items in
       for (name, item) in items where !item.isUsed {
         switch name {
-        case .content where counts[item.byteCount, default: 0] > 0: counts[item.byteCount]? -= 1
-        case .xorb(let session, _) where own.contains(session): break
+        case .content(_, sender) where counts[item.byteCount, default: 0] > 0: counts[item.byteCount]? -= 1
+        case .xorb(let session, _, sender) where own.contains(session): break
         default: continue
         }
         missing -= min(missing, item.file.byteCount)
@@ -273,8 +281,8 @@ final class Uploads: Sendable {
   ///   - onOpen: gets the file, which others can read while it grows.
   @discardableResult
   func receive(
-    _ byteCount: UInt64, expected: Fixed32?, onOpen: (File) -> Void = { _ in }, mismatch: (any Error)? = nil,
-    _ fill: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
+    _ byteCount: UInt64, expected: Fixed32?, from sender: Sender = .unlimited, onOpen: (File) -> Void = { _ in },
+    mismatch: (any Error)? = nil, _ fill: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> Fixed32 {
     let (digest, blockSize, isLarge) = (SHA256(), FileSize.blockByteCount(byteCount), byteCount >= FileSize.ownFile)
     var (leaves, count) = ([Leaf](), UInt64(0))
@@ -308,7 +316,7 @@ final class Uploads: Sendable {
     guard hash == expected ?? hash else {
       throw mismatch ?? HubError.bad("the file has the SHA-256 \(hash), and not the one that was named")
     }
-    add(Item(file: file, byteCount: byteCount, leaves: leaves), as: .content(hash))
+    add(Item(file: file, byteCount: byteCount, leaves: leaves), as: .content(hash, sender))
     return hash
   }
 }

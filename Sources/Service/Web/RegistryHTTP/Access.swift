@@ -10,6 +10,8 @@ import Synchronization
 /// A token comes as `Authorization: Bearer TOKEN`, or as the password of `Basic`. Other credentials are meant for a proxy
 /// that has passed them on, and count as none.
 ///
+/// A limited token is refused unless the code of a route asks for it, so a new route is closed to such tokens.
+///
 /// Browsers let any page send requests to any address, so a page could use the server through the browser of a user who
 /// can reach it:
 ///
@@ -58,13 +60,17 @@ public struct Access: Sendable {
   }
 
   /// For the clients of a hub. They send their user's token for another server unasked, so that one counts as none.
-  package func caller(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Denial) -> Caller? {
+  ///
+  /// - Parameter admitsLimited: true only for code that asks `Grant.maySee` before it shows anything of a model.
+  package func caller(
+    of request: HTTPRequest, needing need: RegistryRights.Need, admitsLimited: Bool = false
+  ) throws(Denial) -> Caller? {
     var isUnknown = false
     do throws(Refusal) {
       if need != .read || allowedOrigin(of: request) == nil { try checkOrigin(request) }
       var caller: Caller?
       do { caller = try self.caller(of: request) } catch { isUnknown = true }
-      return try admit(caller, of: request, needing: need)
+      return try admit(caller, of: request, needing: need, admitsLimited: admitsLimited)
     } catch {
       throw Denial(
         status: error.status, text: isUnknown && error.status == .unauthorized ? Denial.unknownToken : error.text)
@@ -127,10 +133,14 @@ public struct Access: Sendable {
   }
 
   private func admit(
-    _ caller: Caller?, of request: HTTPRequest, needing need: RegistryRights.Need
+    _ caller: Caller?, of request: HTTPRequest, needing need: RegistryRights.Need, admitsLimited: Bool = false
   ) throws(Refusal) -> Caller? {
     let name = need == .admin ? "admin" : "write"
     if let caller {
+      guard admitsLimited || !caller.grant.isLimited else {
+        throw Refusal(
+          .forbidden, "NOT_AUTHORIZED", "this token is limited to some models, and works only on the routes of the hub")
+      }
       guard caller.grant.right.includes(need) else {
         throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token lacks the permission \(name)")
       }

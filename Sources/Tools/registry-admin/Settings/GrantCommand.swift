@@ -18,7 +18,8 @@ struct GrantCommand: AuditedCommand {
   @Option(
     name: .customLong("right"),
     help: ArgumentHelp(
-      "read, write, write:PREFIX or admin; repeatable (default: what the name has, else write).", valueName: "right"))
+      "read, read:PREFIX, write, write:PREFIX or admin; repeatable (default: what the name has, else write).",
+      valueName: "right"))
   var rights: [String] = []
 
   @Option(help: ArgumentHelp("Grant it to this caller key, instead of printing a token.", valueName: "key"))
@@ -35,7 +36,14 @@ struct GrantCommand: AuditedCommand {
   var isDryRun: Bool { false }
 
   func validate() throws {
-    try MakeTokenCommand.check(rights, name)
+    if rights.contains(where: { RightsLine.grant($0) ?? ClusterGrant.limitedGrant($0) == nil }) {
+      throw ValidationError("--right takes read, write, write:PREFIX or admin, and for a token also read:PREFIX")
+    }
+    if ClusterGrant.limits(rights), let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil }) {
+      throw ValidationError(
+        "\(wide) allows reading everything, so it contradicts read:PREFIX; give each --right a prefix")
+    }
+    try MakeTokenCommand.check(name: name)
     try Self.refuseCredential(as: name)
     if rights.joined().contains(where: "*,".contains) {
       throw ValidationError(
@@ -71,6 +79,7 @@ struct GrantCommand: AuditedCommand {
       (others, isFirst) = (holder.grants.filter { $0.credential != grant.credential }, !restricting.isEmpty)
       replaced = holder.grants.filter { $0.credential == grant.credential }
       if rights.isEmpty { grant = make(try defaultRights(after: replaced.isEmpty ? others : replaced)) }
+      if grant.isLimited { try requireEnforceableLimit(at: node) }
       return restricting + [holder.setting(others + [grant])]
     }
     if isFirst {
@@ -102,6 +111,26 @@ struct GrantCommand: AuditedCommand {
       Messages.note(
         "\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first, and repeat --right"
       )
+    }
+    if grant.isLimited, others.contains(where: { !$0.isLimited && !$0.hasExpired(at: now) }) {
+      Messages.warning("an earlier grant of \(name) still reads everything")
+    }
+  }
+
+  /// Refuses a limit that would not keep the holder from the other models.
+  private func requireEnforceableLimit(at node: RegistryNode) throws {
+    guard key == nil else {
+      throw ToolError(
+        .usage, "a key cannot be limited to read:PREFIX, since a key that is let in can replicate everything",
+        hint: "leave --key out to get a token, or give a --right that reads everything")
+    }
+    guard try node.newestDefinition().isRegistry else {
+      throw ToolError(.refused, "read:PREFIX works only for the models of a registry, and this database is none")
+    }
+    guard try node.privacy().isPrivate else {
+      throw ToolError(
+        .refused, "read:PREFIX needs a private registry, since anybody can read all of a public one",
+        hint: "\(here: "registry-admin privacy private") makes it private")
     }
   }
 

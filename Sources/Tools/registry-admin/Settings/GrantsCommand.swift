@@ -32,9 +32,11 @@ struct GrantsCommand: AuditedCommand {
       _ = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grants")
     }
     let (rows, output) = (try change.read(Self.rows), Output.standard())
-    var table = Table(layout: [
-      .init("NAME"), .init("PERMISSION"), .init("EXPIRES"), .init("STATE"), .init("FOR", dropRank: 1),
-    ])
+    // Scripts that read the table of a cluster without limits find the columns that they know.
+    let hasLimits = rows.contains(where: \.1.isLimited)
+    var table = Table(
+      layout: [.init("NAME"), .init("PERMISSION"), .init("EXPIRES"), .init("STATE"), .init("FOR", dropRank: 1)]
+        + (hasLimits ? [.init("READS")] : []))
     for (name, grant, state) in rows {
       if change.options.json {
         var object = grant.object(of: name, change.options)
@@ -45,12 +47,20 @@ struct GrantsCommand: AuditedCommand {
           .init(name), .init(grant.rights.joined(separator: " ")), .time(grant.expiryText),
           .init(state.rawValue, tone: state == .active ? nil : .warning),
           grant.isOfToken ? "a token" : .key(change.options.text(grant.credential)),
+          .init(grant.readingText),
         ])
       }
     }
     if !change.options.json, !rows.isEmpty { try table.write(to: output) }
     try output.flush()
     change.warn(ofPrefixes: PrefixCheck.prefixes(of: rows.flatMap(\.1.rights)))
+    if hasLimits, try !change.read({ try $0.privacy().isPrivate }) {
+      Messages.warning("the registry is public, so anybody can read everything, whatever the limits say")
+    }
+    // A terminal gets the brief form, which is no promise to scripts.
+    if !hasLimits, !rows.isEmpty, !change.options.json, output.briefWidth != nil {
+      Messages.note("each of these grants reads everything")
+    }
     if rows.isEmpty { Messages.note("the cluster has no grants; each node's options and files are not listed") }
     if rows.contains(where: { $0.2 == .suspended }) { Messages.hint(Self.resumingHint) }
   }
@@ -71,11 +81,18 @@ struct GrantsCommand: AuditedCommand {
 extension ClusterGrant {
   var expiryText: String { expiry.map { Self.text(ofExpiry: $0) } ?? "never" }
 
+  /// What the grant allows reading. Nodes ignore a limited grant that an earlier release has given to a key.
+  fileprivate var readingText: String {
+    guard isLimited else { return "everything" }
+    return isOfToken ? "its prefixes" : "nothing"
+  }
+
   func object(of name: String, _ options: OutputOptions) -> JSONObject {
     JSONObject([
       ("name", .string(name)), ("rights", .array(rights.map { .string($0) })),
       ("key", isOfToken ? .null : .string(options.text(credential))),
       ("expires", expiry.map { .string(timeText(milliseconds: $0)) } ?? .null),
+      ("readsEverything", .bool(!isLimited)),
     ])
   }
 }

@@ -6,7 +6,9 @@ import ToolKit
 
 /// Warns of the prefixes of grants and retention rules that can match nothing.
 enum PrefixCheck {
-  static func prefixes(of rights: [String]) -> [String] { rights.flatMap { RightsLine.grant($0)?.prefixes ?? [] } }
+  static func prefixes(of rights: [String]) -> [String] {
+    rights.flatMap { ClusterGrant.limitedGrant($0)?.readPrefixes ?? [] }
+  }
 
   /// - Parameter node: nil if no store tells which names exist.
   static func warn(of prefixes: [String], at node: RegistryNode?) {

@@ -19,7 +19,7 @@ struct RevokeCommand: AuditedCommand {
   var isDryRun: Bool { false }
 
   func validate() throws {
-    try MakeTokenCommand.check([], name)
+    try MakeTokenCommand.check(name: name)
     try GrantCommand.refuseCredential(as: name)
   }
 

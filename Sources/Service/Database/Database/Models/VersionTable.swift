@@ -124,12 +124,15 @@ package struct VersionTable {
   func formerKeys(of name: String) throws -> [[UInt8]] { try formerNames(of: name).map { Self.key(ofMoved: $0) } }
 
   /// The first model whose name differs at most in the case of its ASCII letters.
-  package func name(like name: String) throws -> String? {
+  package func name(like name: String, among isWanted: (String) -> Bool = { _ in true }) throws -> String? {
     let (whole, start) = (Self.prefix(name), Self.prefix(name).count - name.utf8.count)
     var open = [Array(whole[..<start])]
     while let head = open.popLast() {
       guard let key = try bee.peek(KeyRange(gt: head, lt: head + [0xff]))?.key else { continue }
-      guard head.count < whole.count else { return Self.subject(of: key)?.name }
+      guard head.count < whole.count else {
+        if let found = Self.subject(of: key)?.name, isWanted(found) { return found }
+        continue
+      }
       let byte = whole[head.count]
       open += (0x61...0x7a ~= byte | 0x20 ? [byte | 0x20, byte & ~0x20] : [byte]).map { head + [$0] }
     }

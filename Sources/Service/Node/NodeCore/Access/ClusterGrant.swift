@@ -7,24 +7,52 @@ package import Registry
 import RegistryCalls
 
 /// The permissions that `registry-admin grant` has given to one key or token, at all nodes.
+///
+/// A grant that names `read:PREFIX` is *limited*: its token reads only those prefixes, and the ones that it may write.
+/// All words of a limited grant are stored with `only:` in front. A node of an earlier release drops the words that it does
+/// not know, and so refuses the token. That node would take a plain `write:PREFIX` as the permission to read everything.
 package struct ClusterGrant: Hashable {
+  private static let limitMark = "only:"
+
   package let isOfToken: Bool
   /// The caller key, or the hash of the token.
   package let credential: Fixed32
-  /// The permissions, as the first words of ``RightsLine``s.
-  package let rights: [String]
+  /// The permissions as they are stored.
+  private let words: [String]
   /// In milliseconds since 1970; nil for never.
   package let expiry: UInt64?
   /// Whether the grant came from a backup, and waits for the operator.
   package var isSuspended = false
 
   package init(_ holder: RightsLine.Holder, rights: [String], expiry: UInt64?) {
-    (self.rights, self.expiry) = (rights, expiry)
+    words = Self.limits(rights) ? rights.map { Self.limitMark + $0 } : rights
+    self.expiry = expiry
     switch holder {
     case .key(let key): (isOfToken, credential) = (false, key)
     case .token(let hash): (isOfToken, credential) = (true, hash)
     }
   }
+
+  /// The permissions as the operator has typed them.
+  package var rights: [String] { words.map { Self.withoutMark($0) ?? $0 } }
+
+  package var isLimited: Bool { words.contains { Self.withoutMark($0) != nil } }
+
+  /// Whether a grant of these permissions would be limited.
+  package static func limits(_ rights: [String]) -> Bool { rights.contains { limitedGrant($0)?.right == .read } }
+
+  /// Parses a permission of a limited grant: `read:PREFIX` or `write:PREFIX`. Nil for any other word.
+  package static func limitedGrant(_ right: String, _ name: String = "") -> Grant? {
+    for (start, need) in [("read:", RegistryRights.Need.read), ("write:", .write)] {
+      guard let prefix = RightsLine.prefix(in: right, after: start) else { continue }
+      var grant = Grant(need, prefix: prefix, name: name)
+      grant.readPrefixes = [prefix]
+      return grant
+    }
+    return nil
+  }
+
+  private static func withoutMark(_ word: String) -> String? { RightsLine.prefix(in: word, after: limitMark) }
 
   package func hasExpired(at time: UInt64) -> Bool { expiry ?? .max <= time }
 
@@ -42,7 +70,10 @@ package struct ClusterGrant: Hashable {
   /// The lines of a permissions file that would have the same effect at this time.
   func lines(named name: String, at time: UInt64) -> [RightsLine] {
     guard lapse(at: time) == nil else { return [] }
-    return rights.compactMap { RightsLine.grant($0, name) }.map { RightsLine($0, to: holder) }
+    // A key that is let in can replicate everything. An earlier release copies a limit to a key when it renews a name.
+    guard isOfToken || !isLimited else { return [] }
+    let parse = isLimited ? Self.limitedGrant : RightsLine.grant
+    return rights.compactMap { parse($0, name) }.map { RightsLine($0, to: holder) }
   }
 }
 
@@ -50,17 +81,17 @@ extension ClusterGrant: CompactCodable {
   package func encode(into writer: inout Writer) {
     writer.bool(isOfToken)
     writer.fixed32(credential)
-    writer.texts(rights)
+    writer.texts(words)
     writer.uint(expiry ?? 0)
     writer.bool(isSuspended)
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
     (isOfToken, credential) = try (reader.bool(), reader.fixed32())
-    var rights: [String] = []
-    for _ in 0..<(try reader.count()) { rights.append(try reader.string()) }
+    var words: [String] = []
+    for _ in 0..<(try reader.count()) { words.append(try reader.string()) }
     let time = try reader.uint()
-    (self.rights, expiry, isSuspended) = (rights, time == 0 ? nil : time, try reader.bool())
+    (self.words, expiry, isSuspended) = (words, time == 0 ? nil : time, try reader.bool())
   }
 }
 

@@ -61,4 +61,6 @@ package struct PermissionTable: Sendable {
   }
 
   package var allBearers: [Bearer] { Array(bearers.values) }
+
+  package var hasLimitedTokens: Bool { bearers.values.contains(where: \.grant.isLimited) }
 }

@@ -52,10 +52,15 @@ package struct RightsLine: Sendable, Hashable {
 
   /// Parses the first word of a line; nil if it names no permission.
   package static func grant(_ word: String, _ name: String = "") -> Grant? {
-    if word.utf8.starts(with: "write:".utf8), word.utf8.count > 6, !word.contains(where: \.isWhitespace) {
-      return Grant(.write, prefix: String(decoding: word.utf8.dropFirst(6), as: UTF8.self), name: name)
-    }
+    if let prefix = prefix(in: word, after: "write:") { return Grant(.write, prefix: prefix, name: name) }
     return ["read": .read, "write": .write, "admin": .admin][word].map { Grant($0, name: name) }
+  }
+
+  /// The rest of a word such as `write:PREFIX`; nil if the word begins otherwise, has no rest, or has white space.
+  static func prefix(in word: String, after start: String) -> String? {
+    guard word.utf8.starts(with: start.utf8), !word.contains(where: \.isWhitespace) else { return nil }
+    let rest = word.utf8.dropFirst(start.utf8.count)
+    return rest.isEmpty ? nil : String(decoding: rest, as: UTF8.self)
   }
 
   private static func key(_ word: String) throws(Fault) -> Holder {

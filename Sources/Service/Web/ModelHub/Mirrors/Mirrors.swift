@@ -71,8 +71,7 @@ final class Mirrors: Sendable {
     let found = try lookUp(name, typed, need, for: request)
     // For a name without an owner, the caller's own model takes precedence over a mirror.
     if case .mirrored = found, HubName.owner(of: name) == nil,
-      try readerPool.now({ try $0.model(meantBy: name, owner: request.ownerOfToken, followsMoves: true) ?? name })
-        != name
+      try readerPool.now({ try $0.model(meantBy: name, for: request) ?? name }) != name
     {
       throw HubError.noModel(name)
     }
