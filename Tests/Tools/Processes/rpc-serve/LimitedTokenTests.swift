@@ -106,6 +106,36 @@ import Testing
     try server.stop()
   }
 
+  @Test(.enabled("no browser is installed") { Browser.program != nil })
+  func webUIShowsTheTeamsModelsAndIsRefusedNothing() throws {
+    let script = #"""
+      await until(() => !$('gate').hidden)
+      const [plainFetch, refused, seen] = [fetch, [], []]
+      window.fetch = async (address, options) => {
+        const reply = await plainFetch(address, options)
+        if (!reply.ok && options.headers.Authorization) refused.push(reply.status + ' ' + address)
+        return reply
+      }
+      const visit = async (place, words) => {
+        location.hash = place
+        await until(() => document.body.innerText.includes(words))
+        if (!$('notice').hidden || !$('alarm').hidden || document.querySelector('.bad')) refused.push(place)
+        seen.push(document.body.innerText)
+      }
+      $('token').value = '\#(limitedToken)'; $('gate').requestSubmit()
+      await until(() => $('caller').textContent && document.body.innerText.includes('base/shared'))
+      await visit('collection=datasets', 'nlp/own')
+      await visit('collection=models&entry=nlp/own&model.tab=files', 'weights.gguf')
+      await visit('collection=models&entry=nlp/own&model.tab=commit', 'files added')
+      await visit('collection=models&entry=nlp/left', 'There is no such model now.')
+      await visit('view=trash', 'The trash is empty.')
+      await visit('view=nodes', '2 models')
+      return JSON.stringify([refused, seen.filter((text) => text.includes('zq7')), $('to-nodes').hidden])
+      """#
+    #expect(try Browser.run(script, at: "http://\(server.web())") == "[[],[],true]")
+    try server.stop()
+  }
+
   @Test func noAnswerHasAnotherTeamsNameOrBytes() throws {
     // The model that was `nlp/left` now belongs to the other team.
     for name in ["nlp/left", "base/shared", "nlp/own"] {

@@ -13,6 +13,10 @@ async function follow(onChange) {
     // A browser keeps only a few connections to a server, so pages in the background have none.
     while (document.hidden) await new Promise((done) => addEventListener('visibilitychange', done, { once: true }))
     try {
+      if (await checkLimit()) {
+        await pause(1500)
+        continue
+      }
       stream = new AbortController()
       const reply = await ask('/changes?versions', stream.signal, last ? { 'Last-Event-ID': last } : {})
       if (await needsToken(reply) && !$('gate').hidden) {

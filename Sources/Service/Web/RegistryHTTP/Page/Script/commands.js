@@ -133,7 +133,7 @@ function driveCommand({ entry: { name }, version, revision }, { server, remark }
 function commandPanel(model) {
   const address = new URL(root)
   const node = serverOf(nodeState, address.hostname)
-  const commands = [...hubCommands(model, address), driveCommand(model, node)]
+  const commands = [...hubCommands(model, address), ...isLimited ? [] : [driveCommand(model, node)]]
   /** @param {string} words */
   const remark = (words) => make('p', { className: 'soft small' }, words)
   const title = hubName(model.entry.name).kind === 'models' ? 'Use this model' : 'Use this data set'

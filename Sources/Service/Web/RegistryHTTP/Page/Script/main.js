@@ -8,8 +8,8 @@ let opened = null
 /** How far the list was scrolled when a record took its place. */
 let listOffset = 0
 
-const showsNodes = () => place().get('view') === 'nodes'
-const showsConflicts = () => place().get('view') === 'conflicts'
+const showsNodes = () => place().get('view') === 'nodes' && !isLimited
+const showsConflicts = () => place().get('view') === 'conflicts' && !isLimited
 const hasRegistry = () => collections.some(({ hasModels }) => hasModels)
 const showsTrash = () => place().get('view') === 'trash' && hasRegistry()
 
@@ -40,6 +40,7 @@ function show() {
   $('conflicts').hidden = !isConflicts
   $('trash').hidden = !isTrash
   $('to-trash').hidden = !hasRegistry()
+  $('to-nodes').hidden = isLimited
   fill($('collections'), ...collections.map((collection) => make('a', {
     href: '#' + new URLSearchParams({ collection: collection.id }),
     ariaCurrent: !isOther && collection === chosen ? 'page' : 'false'
@@ -53,7 +54,7 @@ function show() {
     startList(chosen)
     showStatus()
   }
-  if (isNodes) load(loadStatus().then(showNodes))
+  if (isNodes) load(loadStatus().then(() => showsNodes() ? showNodes() : undefined))
   if (isConflicts) load(showConflicts())
   if (isTrash) load(showTrash())
   if (isOther || !chosen) return

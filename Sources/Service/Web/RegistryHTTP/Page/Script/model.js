@@ -45,7 +45,7 @@ async function showModel(list, name, isNew) {
   /** @type {Child[]} */
   let about
   try {
-    const entry = await get(recordPath(collection, name))
+    const entry = isLimited ? await entryOnHub(name) : await get(recordPath(collection, name))
     modelStatus = statusOfModels()
     /** @type {Child} */
     let failure
@@ -59,6 +59,17 @@ async function showModel(list, name, isNew) {
   fill($('model-head'), back, title, ...about)
   fill($('model-side'), ...(model ? [upstreamPanel(model), versionPanel(model), commandPanel(model)] : []))
   await showTab(name, model, turn)
+}
+
+/**
+ * What a limited token learns of an entry: that the hub has it.
+ * @param {string} name
+ * @returns {Promise<Entry>}
+ */
+async function entryOnHub(name) {
+  const summaries = await get('/api/summaries?' + new URLSearchParams({ name }))
+  if (!Object.hasOwn(summaries, name)) throw new Refusal(404, { code: 'NO_SUCH_RECORD' })
+  return { name, driveKey: '', type: '' }
 }
 
 /**

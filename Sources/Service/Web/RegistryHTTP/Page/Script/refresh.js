@@ -63,7 +63,8 @@ async function poll() {
   describe().then((isNew) => isNew && show(), () => {})
   const isOld = showsNodes() || showsTrash() || showsConflicts() ||
     !$('model').hidden && (modelStatus !== statusOfModels() || !tabState)
-  if (wasLost || isRefreshDue) noteChange()
+  // A limited token gets no events at all.
+  if (wasLost || isRefreshDue || isLimited) noteChange()
   else if (isOld && current && !isRefreshing && !isLoading()) reload()
   if (!current || !areValuesOld || $('records').hidden) return
   offerValues(current)

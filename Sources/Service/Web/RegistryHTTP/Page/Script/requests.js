@@ -10,6 +10,11 @@
 const root = location.origin + location.pathname.replace(/\/+$/, '')
 let token = sessionStorage.getItem('token ' + root) || ''
 
+/** Whether the token is limited to some models. Only the hub answers such a token, so the page asks nothing else. */
+let isLimited = false
+/** The token of which `isLimited` is known. */
+let checkedToken = ''
+
 /** An answer that says no. */
 class Refusal extends Error {
   /**
@@ -99,6 +104,19 @@ function tell(error) {
   const isQuiet = !error || error instanceof Refusal && error.status === 401
   $('notice').hidden = isQuiet
   $('notice').textContent = isQuiet ? '' : explain(error)
+}
+
+/** Brings `isLimited` up to date with the token, and returns it. */
+async function checkLimit() {
+  const sent = token
+  if (sent === checkedToken) return isLimited
+  const reply = await fetch(root + '/api/whoami-v2', { headers: { Authorization: 'Bearer ' + sent } })
+  const isOfTeam = reply.ok && Boolean((await reply.json()).auth.accessToken.readPrefixes)
+  if (sent !== token) return isLimited
+  isLimited = isOfTeam
+  // A database that is no registry has no hub. A token that is refused may be granted later.
+  if (reply.ok || reply.status === 404) checkedToken = sent
+  return isLimited
 }
 
 function takeToken() {

@@ -30,13 +30,27 @@ let collections = []
 /** @type {Promise<boolean> | null} */
 let describing = null
 
-/** The first collection of the schema; in a registry, that of its entries. */
-const entries = () => collections.filter(({ kind }) => !kind)[0]
+/** The first collection of the schema; in a registry, that of its entries, or for a limited token its models. */
+const entries = () => collections.filter(({ kind }) => !kind)[0] || collections[0]
 
 /** A node that has just joined answers when it knows its schema. Returns whether that is a new one. */
 function describe() {
-  describing = describing || get('/schema').then(adopt).finally(() => { describing = null })
+  describing = describing || checkLimit().then(() => isLimited ? adoptHub() : get('/schema').then(adopt))
+    .finally(() => { describing = null })
   return describing
+}
+
+/** A limited token may not read the schema, and has only the lists of the hub. Returns whether these are new. */
+function adoptHub() {
+  if (schemaText === 'hub') return false
+  schemaText = 'hub'
+  const fields = [{ name: 'name', kind: { name: 'string' }, isBytes: false }]
+  collections = hubCollections({
+    id: '', name: '', path: '', key: ['name'], indexes: [], fields, columns: fields, filters: [], title: '', noun: '',
+    nouns: '', hasModels: true
+  })
+  $('title').textContent = 'Registry'
+  return true
 }
 
 /**

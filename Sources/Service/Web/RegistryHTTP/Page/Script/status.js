@@ -41,12 +41,22 @@ let isNodeLost = false
 const statusOfModels = () =>
   JSON.stringify(nodeState && [nodeState.viewLength, nodeState.signedLength, nodeState.copies, nodeState.listening])
 
+/**
+ * A limited token learns only that the node answers, and who holds the token.
+ * @param {AbortSignal} signal
+ */
+async function getStatus(signal) {
+  if (!await checkLimit()) return get('/status', signal)
+  const { fullname } = await get('/api/whoami-v2', signal)
+  return { caller: fullname, viewLength: 0, signedLength: 0, records: {}, waiting: [], problems: [] }
+}
+
 async function loadStatus() {
   // A node that hangs is as dead as one that refuses.
   const request = new AbortController()
   const timer = setTimeout(() => request.abort(), 15000)
   try {
-    nodeState = { logs: [], nodes: [], ...await get('/status', request.signal) }
+    nodeState = { logs: [], nodes: [], ...await getStatus(request.signal) }
     isNodeLost = false
   } catch (error) {
     // A proxy answers for a node that is gone, but without a code.

@@ -21,11 +21,7 @@ const commitLink = (id) =>
 async function timelineOf(name, model) {
   const tab = place().get('model.tab')
   const filter = tab === 'versions' || tab === 'promotions' ? tab : 'history'
-  const path = recordPath(entries(), name) + '/history'
-  /** @type {Past} */
-  let past = await get(path + '?versions&limit=1000')
-  // Only the changes of the record itself are found at once in a long log.
-  if (!past.changes.length) past = { ...await get(path), next: past.next }
+  const past = await pastOf(name)
   const versions = model ? await versionsIn(past, model.versions) : { items: [] }
   const items = timelineItems(past, versions.items, filter)
   const unfolded = tab === 'commit' && model && !model.isAbsent && model.version
@@ -40,15 +36,29 @@ async function timelineOf(name, model) {
     return eventRow(change, `Version ${abridged(String(id))} ${change.op === 'put' ? 'stored' : 'deleted'}`,
       Boolean(message) && make('p', { className: 'soft small' }, foreign(String(message))))
   }
+  const filters = isLimited ? [] : timelineFilters
   const count = 30 + Math.max(0, items.findIndex(({ version }) => version && version === unfolded))
   const page = inPages(items, count, filter === 'promotions' ? undefined : olderVersions(versions))
   return [
-    make('nav', { className: 'small', ariaLabel: 'Filter' }, ...timelineFilters.map(([id, title]) =>
+    make('nav', { className: 'small', ariaLabel: 'Filter' }, ...filters.map(([id, title]) =>
       make('a', { href: link({ 'model.tab': id }), ariaCurrent: String(id === filter) }, title))),
     tab === 'commit' && !unfolded && note('There is no such commit. It may have been deleted.'),
     items.length ? make('div', { className: 'timeline' }, ...pagedRows(page, row)) : note('There are none.'),
     filter !== 'versions' && olderNote(past)
   ]
+}
+
+/**
+ * The history of an entry. A limited token may not read it, so its timeline has only the versions.
+ * @param {string} name
+ * @returns {Promise<Past>}
+ */
+async function pastOf(name) {
+  if (isLimited) return { changes: [] }
+  const path = recordPath(entries(), name) + '/history'
+  const past = await get(path + '?versions&limit=1000')
+  // Only the changes of the record itself are found at once in a long log.
+  return past.changes.length ? past : { ...await get(path), next: past.next }
 }
 
 /** @param {Change} change */
