@@ -48,9 +48,9 @@ func product(_ name: String, _ targets: [String]) -> Product {
 
 /// The files of the page's script; `Page.swift` joins them.
 let pageScripts = [
-  "card", "changes", "commands", "conflicts", "csv", "dataset", "elements", "files", "filters", "folders", "history",
-  "hub", "list", "main", "model", "nodes", "pictures", "place", "record", "refresh", "requests", "schema", "status",
-  "timeline", "trash", "versions", "words",
+  "branches", "card", "changes", "commands", "confirm", "conflicts", "csv", "dataset", "elements", "files", "filters",
+  "folders", "history", "hub", "list", "main", "model", "nodes", "pictures", "place", "record", "refresh",
+  "requests", "schema", "status", "timeline", "trash", "versions", "words",
 ]
 
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.

@@ -9,9 +9,18 @@ package struct HubError: Error, Equatable {
   package let version: VersionID?
   /// How long the client should wait before it asks again.
   package private(set) var waitSeconds: UInt64?
+  /// What a person must hear, whatever the request was.
+  private(set) var ownWarning: String?
 
   package init(_ status: Int, _ text: String, code: String? = nil, version: VersionID? = nil) {
     (self.status, self.text, self.code, self.version) = (status, text, code, version)
+  }
+
+  /// The same error, with a text that clients print.
+  package func warning(_ text: String) -> Self {
+    var error = self
+    error.ownWarning = text
+    return error
   }
 
   package static func bad(_ text: String) -> Self { Self(400, text) }

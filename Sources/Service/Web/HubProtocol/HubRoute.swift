@@ -23,6 +23,8 @@ package enum HubRoute: Equatable, Sendable {
     case commit(branch: String)
     case makeTag(revision: String)
     case makeBranch(String)
+    case describeRollback(branch: String)
+    case rollBack(branch: String)
     case deleteRef(String, isTag: Bool)
     case squash(branch: String)
     /// The body names the model that they change.
@@ -40,7 +42,7 @@ package enum HubRoute: Equatable, Sendable {
   /// Also a data set, by the name of its entry.
   case model(String, Action)
   case list(hasDataSets: Bool)
-  case summaries, tags, trash, whoAmI, checkCard, create, delete, move
+  case summaries, tags, trash, whoAmI, checkCard, create, delete, move, undelete
   case largeFile(hash: String)
   case xorb(session: String, name: String)
   case shard(session: String)
@@ -117,6 +119,7 @@ package enum HubRoute: Equatable, Sendable {
     case ("POST", ["repos", "create"]): .create
     case ("DELETE", ["repos", "delete"]): .delete
     case ("POST", ["repos", "move"]): .move
+    case ("POST", ["repos", "undelete"]): .undelete
     case ("PUT", _) where path.count == 2 && path[0] == "lfs": .largeFile(hash: path[1])
     case ("POST", _) where path.count == 6 && path[0] == "xet" && path[2...4] == ["v1", "xorbs", "default"]:
       .xorb(session: path[1], name: path[5])
@@ -147,6 +150,8 @@ package enum HubRoute: Equatable, Sendable {
     case ("POST", "commit", 2): .commit(branch: word)
     case ("POST", "tag", 2): .makeTag(revision: word)
     case ("POST", "branch", 2): .makeBranch(word)
+    case ("GET", "rollback", 2): .describeRollback(branch: word)
+    case ("POST", "rollback", 2): .rollBack(branch: word)
     case ("POST", "duplicate", 1): .duplicate
     case ("POST", "lfs-files", 2) where word == "duplicate": .offerCopies
     case ("POST", "super-squash", 2): .squash(branch: word)
@@ -160,11 +165,11 @@ package enum HubRoute: Equatable, Sendable {
   /// Whether it needs the right to write.
   package var writes: Bool {
     switch self {
-    case .create, .delete, .move, .largeFile, .xorb, .shard: true
+    case .create, .delete, .move, .undelete, .largeFile, .xorb, .shard: true
     case .model(_, .checkRight(let writes)): writes
     case .model(_, .preupload), .model(_, .offerFiles), .model(_, .xetToken), .model(_, .commit),
       .model(_, .makeTag), .model(_, .makeBranch), .model(_, .deleteRef), .model(_, .squash), .model(_, .duplicate),
-      .model(_, .offerCopies):
+      .model(_, .offerCopies), .model(_, .rollBack):
       true
     default: false
     }
@@ -190,6 +195,7 @@ package enum HubRoute: Equatable, Sendable {
         "sort", "direction",
       ]
     case .summaries: ["name"]
+    case .trash: ["name", "revision"]
     case .model(_, .information): ["blobs", "expand", "expand[]"]
     case .model(_, .tree): ["recursive", "expand"]
     case .model(_, .refs): ["include_prs"]

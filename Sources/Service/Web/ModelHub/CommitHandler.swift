@@ -7,7 +7,7 @@ import Registry
 import RegistryCalls
 import RegistryNode
 
-/// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has
+/// Changes models, and makes their versions. Each answer comes when the change is signed, and for a commit when a majority has
 /// its files.
 struct CommitHandler {
   private let request: HubRequest
@@ -20,17 +20,8 @@ struct CommitHandler {
 
   // MARK: Models
 
-  /// Parses a request to create, delete or move a model, and returns its body and the model's name.
-  private func model(taking members: Set<String>) throws -> (body: JSON, name: String) {
-    let body = try request.json(taking: members.union(["type", "name", "organization"]))
-    let id = body["name"]?.string ?? ""
-    let whole = id.contains("/") ? id : "\(body["organization"]?.string ?? request.owner)/\(id)"
-    request.subjects.names = (id.isEmpty ? [] : [whole]) + ["fromRepo", "toRepo"].compactMap { body[$0]?.string }
-    return (body, try HubName.name(of: whole, type: body["type"]?.string))
-  }
-
   func create() throws {
-    let (body, name) = try model(taking: ["private", "visibility", "files"])
+    let (body, name) = try request.model(taking: ["private", "visibility", "files"])
     try create(name, body) {
       let commit = try Commit(creating: body["files"]?.array ?? [], keep: keep)
       let sources = sent(for: commit)
@@ -116,19 +107,19 @@ struct CommitHandler {
 
   func delete() throws {
     try readerPool.access(for: request.caller).deleteModel(
-      readerPool.model(meantBy: model(taking: []).name, for: request, followsMoves: false))
+      readerPool.model(meantBy: request.model(taking: []).name, for: request, followsMoves: false))
     request.answer([:])
   }
 
   func move() throws {
-    let body = try model(taking: ["fromRepo", "toRepo"]).body
+    let body = try request.model(taking: ["fromRepo", "toRepo"]).body
     func named(_ member: String) throws -> String {
       try HubName.name(of: body[member]?.string ?? "", type: body["type"]?.string)
     }
     let newName = try named("toRepo")
     try HubName.check(new: newName)
     let name = try readerPool.model(meantBy: named("fromRepo"), for: request, followsMoves: false)
-    try change("the renaming") { registry in
+    try readerPool.change("the renaming", for: request) { registry in
       try registry.require(name)
       if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false, among: request.maySee),
         other == newName || other != name
@@ -136,71 +127,6 @@ struct CommitHandler {
         throw HubError(409, "there already is a model \(other)")
       }
       return .renameModel(name: name, newName: newName)
-    }
-  }
-
-  // MARK: Branches and tags
-
-  func makeTag(_ name: String, _ revision: String) throws {
-    let body = try request.json(taking: ["tag", "message"])
-    // Warn instead of refusing, since scripts that send a tag message have always worked.
-    if body["message"]?.string?.isEmpty == false { request.warn("this server keeps no message with a tag") }
-    try makeRef(body["tag"]?.string ?? "", isTag: true, name, revision)
-  }
-
-  func makeBranch(_ branch: String, _ name: String) throws {
-    let body = try request.json(taking: ["startingPoint", "emptyBranch", "overwrite"])
-    let (start, replaces) = (body["startingPoint"]?.string, body["overwrite"] == true)
-    guard body["emptyBranch"] == true else {
-      return try makeRef(branch, isTag: false, name, start ?? ModelOperation.main, replaces: replaces)
-    }
-    guard start == nil else { throw HubError.bad("an empty branch has no starting point") }
-    try ModelOperation.flaw(ofRef: branch).map { throw HubError.bad("the \($0)") }
-    _ = try publish(name, on: branch, message: "Create the branch", hasParent: false) { _, registry in
-      try registry.require(name)
-      _ = try Self.replaced(branch, name, registry, mayExist: replaces)
-      return Plan([], [:], nil)
-    }
-    request.answer([:])
-  }
-
-  private static func replaced(
-    _ ref: String, _ name: String, _ registry: SignedRegistry, mayExist: Bool
-  ) throws -> VersionID? {
-    guard let present = try registry.notes.ref(name, ref) else { return nil }
-    guard mayExist, !present.isTag else { throw HubError(409, "\(name) has \(ref) already") }
-    return present.id
-  }
-
-  private func makeRef(_ ref: String, isTag: Bool, _ name: String, _ revision: String, replaces: Bool = false) throws {
-    try ModelOperation.flaw(ofRef: ref).map { throw HubError.bad("the \($0)") }
-    try change(ref) { registry in
-      if !isTag { try Publication.check(name, isMirror: false, in: registry.notes) }
-      let id = try registry.resolve(name, revision)
-      let old = try Self.replaced(ref, name, registry, mayExist: replaces)
-      guard ref != ModelOperation.main || !isTag else { throw HubError.bad("main stays a branch") }
-      return .moveRefs(name: name, [ModelOperation.Move(ref, isTag: isTag, from: old, to: id)])
-    }
-  }
-
-  func deleteRef(_ ref: String, isTag: Bool, _ name: String) throws {
-    try change("the deletion of \(ref)") { registry in
-      try registry.require(name)
-      if !isTag { try Publication.check(name, isMirror: false, in: registry.notes) }
-      guard let present = try registry.notes.ref(name, ref), present.isTag == isTag else {
-        throw HubError.noRevision("\(name) has no \(isTag ? "tag" : "branch") \(ref)")
-      }
-      guard ref != ModelOperation.main else { throw HubError.bad("main stays a branch") }
-      return .moveRefs(name: name, [ModelOperation.Move(ref, from: present.id, to: nil)])
-    }
-  }
-
-  private func change(_ text: String, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
-    let access = try readerPool.access(for: request.caller)
-    try access.retrying { registry -> Void? in
-      let operation = try decide(registry)
-      try request.transfer.checkWaiting()
-      return try access.carryOut(operation, text) ? () : nil
     }
     request.answer([:])
   }
@@ -259,6 +185,14 @@ struct CommitHandler {
       "success": true, "commitOid": .string("\(id)"),
       "commitUrl": .string(request.address(HubName.path(of: name), "commit", "\(id)")),
     ])
+  }
+
+  /// Makes a version without files and without a parent on a branch, if `check` throws no error.
+  func publishEmpty(on branch: String, _ name: String, check: (SignedRegistry) throws -> Void) throws {
+    _ = try publish(name, on: branch, message: "Create the branch", hasParent: false) { _, registry in
+      try check(registry)
+      return Plan([], [:], nil)
+    }
   }
 
   /// Deletes the earlier versions of a branch that no ref names and no other branch contains. The head keeps its id,

@@ -105,12 +105,7 @@ package final class Hub: Sendable {
       do {
         try answer(routes, &request)
       } catch {
-        var response = response(to: readerPool.namingTrash(in: error, routes, for: request))
-        if response.status == .unauthorized, let text = access.lapse(of: head) {
-          // `X-Error-Message` keeps the words that clients know. They print the body after it, and for `HEAD` the warning.
-          response.body = HubError(401, text).response().body
-          transfer.warn(text)
-        }
+        let response = refuse(head, routes, with: readerPool.namingTrash(in: error, routes, for: request), on: transfer)
         // The node writes its own refusals to the audit log.
         if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
           access.auditLine(refusing: head, with: response.status, names: subjects.names)?
@@ -212,6 +207,7 @@ package final class Hub: Sendable {
     case .create: try changes.create()
     case .delete: try changes.delete()
     case .move: try changes.move()
+    case .undelete: try UndeleteHandler(request, readerPool).undelete()
     case .largeFile(let hash): try uploadHandler.largeFile(hash)
     case .xorb(let session, let name): try forXet { try uploadHandler.xorb(name, of: session) }
     case .shard(let session): try forXet { try uploadHandler.shard(of: session) }
@@ -233,6 +229,7 @@ package final class Hub: Sendable {
     let (changes, uploadHandler) = (
       CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, presignedURLs)
     )
+    let refs = RefHandler(request, readerPool)
     switch action {
     case .information(let revision):
       try RepoListHandler(request, readerPool, summaries).information(
@@ -270,11 +267,14 @@ package final class Hub: Sendable {
         404,
         "no download uses Xet here, though the client has that from another hub in its cache: set HF_HUB_DISABLE_XET=1")
     case .commit(let branch): try changes.commit(name, branch)
-    case .makeTag(let revision): try changes.makeTag(name, revision)
-    case .makeBranch(let branch): try changes.makeBranch(branch, name)
+    case .makeTag(let revision): try refs.makeTag(name, revision)
+    case .makeBranch(let branch):
+      try refs.makeBranch(branch, name) { try changes.publishEmpty(on: branch, name, check: $0) }
+    case .describeRollback(let branch): try refs.describeRollback(branch, name)
+    case .rollBack(let branch): try refs.rollBack(branch, name)
     case .duplicate: try changes.duplicate(name)
     case .offerCopies: try uploadHandler.offerCopies(from: name)
-    case .deleteRef(let ref, let isTag): try changes.deleteRef(ref, isTag: isTag, name)
+    case .deleteRef(let ref, let isTag): try refs.deleteRef(ref, isTag: isTag, name)
     case .squash(let branch): try changes.squash(name, branch)
     }
   }
@@ -288,20 +288,38 @@ package final class Hub: Sendable {
     }
   }
 
-  private func response(to error: any Error) -> HTTPResponse {
+  /// The response to a request that has failed. Also sets the warning that the client prints.
+  private func refuse(
+    _ head: HTTPRequest, _ routes: [HubRoute], with error: any Error, on transfer: HTTPTransfer
+  ) -> HTTPResponse {
+    let refusal = hubError(for: error)
+    var response = refusal.response()
+    var token = HubError.TokenState.missing
+    if refusal.status == 401 {
+      if error is Access.Denial { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
+      if let reason = access.lapse(of: head) {
+        // `X-Error-Message` keeps the words that clients know. They print the body after it.
+        (token, response.body) = (.lapsed(reason: reason), HubError(401, reason).response().body)
+      } else if refusal.text == Access.Denial.unknownToken, head.fields["Authorization"] != nil {
+        token = .unknown
+      }
+    }
+    let segments = head.target.prefix { $0 != "?" }.split(separator: "/")
+    let namesRevision = segments.dropLast().contains { ["revision", "tree", "resolve", "raw"].contains($0) }
+    if let text = refusal.warning(for: HubRoute.likeliest(of: routes), namesRevision: namesRevision, token: token) {
+      transfer.warn(text, topicLength: 300)
+    }
+    return response
+  }
+
+  private func hubError(for error: any Error) -> HubError {
     switch error {
-    case let error as HubError: return error.response()
-    case let denial as Access.Denial:
-      var response = HubError(denial.status.rawValue, denial.text).response()
-      if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
-      return response
-    case let refusal as NodeClient.Refusal where refusal.code == .notAuthorized:
-      return HubError(403, refusal.reason).response()
-    case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
-      return HubError(503, refusal.reason).response()
-    case LogError.blockNotAvailable, ModelFailure.missingBlock:
-      return HubError.stillFetching.response()
-    default: return readerPool.problem(error).response()
+    case let error as HubError: error
+    case let denial as Access.Denial: HubError(denial.status.rawValue, denial.text)
+    case let refusal as NodeClient.Refusal where refusal.code == .notAuthorized: HubError(403, refusal.reason)
+    case let refusal as NodeClient.Refusal where refusal.code == .noMajority: HubError(503, refusal.reason)
+    case LogError.blockNotAvailable, ModelFailure.missingBlock: .stillFetching
+    default: readerPool.problem(error)
     }
   }
 }

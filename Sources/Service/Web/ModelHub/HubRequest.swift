@@ -88,7 +88,20 @@ struct HubRequest {
     return json
   }
 
+  /// Parses a request whose body names a model, and returns the body and the model's name.
+  func model(taking members: Set<String>) throws -> (body: JSON, name: String) {
+    let body = try json(taking: members.union(["type", "name", "organization"]))
+    let id = body["name"]?.string ?? ""
+    let whole = id.contains("/") ? id : "\(body["organization"]?.string ?? owner)/\(id)"
+    subjects.names = (id.isEmpty ? [] : [whole]) + ["fromRepo", "toRepo"].compactMap { body[$0]?.string }
+    return (body, try HubName.name(of: whole, type: body["type"]?.string))
+  }
+
   func warn(_ text: String) { transfer.warn(text) }
+
+  func mayWrite(_ name: String) -> Bool {
+    caller.map { $0.grant.right.includes(.write) && $0.grant.refusal(toWrite: name) == nil } ?? false
+  }
 
   /// Whether the caller may read the model of this stored name. If not, the answer must be the same as if the registry
   /// had never had that name. A request without a caller is only admitted where anybody may read everything.
@@ -154,8 +167,12 @@ struct HubRequest {
 }
 
 extension HTTPTransfer {
-  /// Sets a warning header, which newer Python clients print. They deduplicate by the text before the semicolon.
-  func warn(_ text: String) { fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".headerValue }
+  /// Sets a warning header, which newer Python clients print.
+  ///
+  /// - Parameter topicLength: how much of the text is its topic. A client prints only the first warning of each topic.
+  func warn(_ text: String, topicLength: Int = 32) {
+    fields["X-HF-Warning"] = "\(text.prefix(topicLength).prefix { $0 != ";" }); \(text)".headerValue
+  }
 }
 
 extension Grant {

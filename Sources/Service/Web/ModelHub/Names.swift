@@ -64,7 +64,7 @@ extension StoreReaderPool {
       guard let absence = error as? HubError, absence == .noModel(name), request.maySee(name),
         (try? now { try $0.notes.trash(of: name).contains(where: \.isWholeModel) }) == true
       else { continue }
-      return HubError(absence.status, SignedRegistry.inTrash(name), code: absence.code)
+      return HubError.inTrash(name, code: absence.code)
     }
     return error
   }

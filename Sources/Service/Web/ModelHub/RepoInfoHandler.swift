@@ -198,7 +198,8 @@ struct RepoInfoHandler {
       return (page, all.count)
     }
     request.answer(
-      ["needed": .count(holders.needed), "versions": .array(page)], at: "\(HubName.apiPath(of: name))/versions",
+      ["needed": .count(holders.needed), "writable": .bool(request.mayWrite(name)), "versions": .array(page)],
+      at: "\(HubName.apiPath(of: name))/versions",
       next: count - page.count > start ? "\(start + page.count)" : nil)
   }
 

@@ -13,6 +13,8 @@ struct RepoListHandler {
   private static let pageByteCount = 16 << 20
   /// How many models a request looks at, unless it needs all.
   private static let scanCount = 5_000
+  /// How many branches of a model a list shows, and how many tags of each.
+  private static let branchCount = 20
 
   private let request: HubRequest
   private let readerPool: StoreReaderPool
@@ -134,6 +136,7 @@ struct RepoListHandler {
       if hasCards, let revision {
         members["cardData"] = try summaries.whole(item.name, revision, mayFetch: false).members["cardData"]
       }
+      if expanded.contains("branches") { members["branches"] = try branches(of: item.name) }
       let row = try completed(members, files: hasFiles ? revision?.list : nil)
       if revision != nil { byteCount += row.utf8().count }
       page.append(row)
@@ -148,8 +151,28 @@ struct RepoListHandler {
     let names = request.all("name").filter { !TrashItem.isPlace($0) && request.maySee($0) }
     guard names.count <= 100 else { throw HubError.tooLarge("a request names at most 100 entries") }
     let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item($0, registry.notes) } }
-    request.answer(
-      .object(JSONObject(try summarize(items).map { ($0.item.name, try completed($0.members, files: nil)) })))
+    let rows = try summarize(items).map { item, members in
+      var members = members
+      members["branches"] = try branches(of: item.name)
+      return (item.name, try completed(members, files: nil))
+    }
+    request.answer(.object(JSONObject(rows)))
+  }
+
+  /// The first branches of a model, each with its version and that version's tags. `main` comes first.
+  private func branches(of name: String) throws -> JSON {
+    let refs = try readerPool.now { try $0.notes.refs(of: name) }
+    let byVersion = Dictionary(grouping: refs, by: \.id)
+    let own = refs.filter { !$0.isTag && !Mirror.isReserved($0.name) }
+    let sorted = own.filter { $0.name == ModelOperation.main } + own.filter { $0.name != ModelOperation.main }
+    return .array(
+      sorted.prefix(Self.branchCount).map { branch in
+        let others = byVersion[branch.id, default: []]
+        // Clients know a mirror's version by the upstream's commit.
+        let commit = others.lazy.compactMap { Mirror.commit(ofBranch: $0.name) }.first ?? branch.id
+        let tags = others.filter(\.isTag).prefix(Self.branchCount).map { JSON.string($0.name) }
+        return ["name": .string(branch.name), "commit": .string("\(commit)"), "tags": .array(tags)]
+      })
   }
 
   func tags() throws {
@@ -167,8 +190,11 @@ struct RepoListHandler {
   }
 
   func trash() throws {
+    let (name, revision) = (request.all("name").first, request.all("revision").first)
+    guard name != nil || revision == nil else { throw HubError.bad("revision needs name") }
     let (items, details, length) = try readerPool.read(nil) { registry in
-      let items = try registry.notes.trash().filter { request.maySee($0.name) }
+      let all = try name.map { try registry.trash(of: $0, revision) } ?? registry.notes.trash()
+      let items = all.filter { request.maySee($0.name) }
       let details = try items.map { item in
         (
           count: try registry.notes.standings(of: item.place).count(where: \.standing.isFinished),
@@ -184,7 +210,7 @@ struct RepoListHandler {
       return [
         "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(expiries[index]),
         "versions": .count(count), "wholeModel": .bool(item.isWholeModel), "id": id,
-        "message": .string(face?.title ?? ""), "size": .count(size),
+        "message": .string(face?.title ?? ""), "size": .count(size), "writable": .bool(request.mayWrite(item.name)),
       ]
     }
     request.answer(.array(rows))

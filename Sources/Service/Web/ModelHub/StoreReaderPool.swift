@@ -123,6 +123,18 @@ final class StoreReaderPool: @unchecked Sendable {
     return access
   }
 
+  /// Carries out an operation with the caller's permissions, and waits until the operation is signed.
+  ///
+  /// - Parameter decide: gives the operation for a state. It is asked again when another change has come first.
+  func change(_ text: String, for request: HubRequest, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
+    let access = try access(for: request.caller)
+    try access.retrying { registry -> Void? in
+      let operation = try decide(registry)
+      try request.transfer.checkWaiting()
+      return try access.carryOut(operation, text) ? () : nil
+    }
+  }
+
   /// A reader outside the pool, and a client of the node with the node's own permissions.
   func ownAccess() throws -> RegistryAccess { try access(as: nil) }
 
@@ -161,6 +173,12 @@ final class StoreReaderPool: @unchecked Sendable {
 
 extension HubError {
   static let stillFetching = HubError(503, "the node is still fetching the registry")
+
+  /// - Parameter subject: the name of a model, or `NAME@REVISION`.
+  static func inTrash(_ subject: String, newName: String? = nil, code: String?) -> HubError {
+    let text = "\(subject) is in the trash; \(SignedRegistry.undeleting(subject, as: newName))"
+    return HubError(404, text, code: code).warning(text + ", and so does the page Trash of the web UI")
+  }
 }
 
 extension SignedRegistry {
@@ -171,10 +189,6 @@ extension SignedRegistry {
       try revision.isEmpty || revision == Self.head ? notes.refs(of: name) : [notes.ref(name, revision)]
     }
     return try refs(notes) != member.current { try refs(VersionTable($0.records.bee)) }
-  }
-
-  static func inTrash(_ text: String, newName: String? = nil) -> String {
-    "\(text) is in the trash; \(undeleting(text, as: newName))"
   }
 
   /// What git calls the default branch.
@@ -198,12 +212,13 @@ extension SignedRegistry {
     if revision == Self.head { return try resolve(name, ModelOperation.main) }
     if let id = try? id(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
     if let (text, newName) = findInTrash(name, revision) {
-      throw HubError.noRevision(Self.inTrash(text, newName: newName))
+      throw HubError.inTrash(text, newName: newName, code: "RevisionNotFound")
     }
     guard try notes.refs(of: name).isEmpty else {
       throw HubError.noRevision("\(name) has no branch, tag or version \(revision)")
     }
-    throw HubError.noRevision("\(name) has no versions; \(Self.pinning(name))")
+    let text = "\(name) has no versions; \(Self.pinning(name))"
+    throw HubError.noRevision(text).warning(text)
   }
 
   /// The finished versions of a model, with that of `main` first.

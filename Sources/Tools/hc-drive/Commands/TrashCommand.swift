@@ -61,19 +61,15 @@ struct UndeleteCommand: ParsableCommand {
     let access = try registry.open()
     let signed = try access.readToChange()
     let all = try signed.requireTrash(ModelName.plain(model))
-    let (target, own) = try newName.map { ($0, all) } ?? origin(of: all, signed)
-    if let excess = target.isEmpty ? "name is empty" : RegistryMethod.excess("name", target) {
-      throw ModelFailure.badName(flaw: excess)
+    let undeletion: Undeletion
+    do { undeletion = try Undeletion(of: all, as: newName, in: signed) } catch let obstacle as Undeletion.Obstacle {
+      throw error(for: obstacle)
     }
-    let items = try choose(own, for: target, signed)
-    let held = try access.carryOut(
-      each: items.map { .undelete(name: $0.name, time: $0.time, newName: target) }, "the undeletion")
-    let list = TrashList(zip(items, held).filter(\.1).map(\.0), signed)
+    let (target, items) = (undeletion.target, undeletion.items)
+    let list = TrashList(try undeletion.carryOut(with: access), signed)
     if options.json { try list.write(options) }
     if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
-    if try signed.hasRule(for: target),
-      try access.read().notes.refs(of: target).contains(where: { $0.name.hasPrefix(RetentionRule.tagPrefix) })
-    {
+    if try access.read().hasTagsAgainstRule(target) {
       Messages.note("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
     }
     guard list.items.count == items.count else {
@@ -88,78 +84,26 @@ struct UndeleteCommand: ParsableCommand {
     }
   }
 
-  private var again: String { "\(here: "hc-drive undelete --as NAME \(SafeText.word(model))")" }
-
-  /// The present name of the model from which the newest deletion was taken, and the deletions that may be of that model.
-  private func origin(of all: [TrashItem], _ signed: SignedRegistry) throws -> (String, [TrashItem]) {
-    let name = all[0].name
-    let moved = try signed.notes.newName(of: name).flatMap { try signed.entries.get($0) == nil ? nil : $0 }
-    guard try signed.entries.get(name) != nil else {
-      return (all.contains(where: \.isWholeModel) ? name : moved ?? name, all)
-    }
-    guard !all[0].isWholeModel, try moved != nil || signed.hasBegunAgain(name, after: all[0].time) else {
-      return (name, all)
-    }
-    // The name was taken again, and a deletion records only the name.
-    for candidate in [name] + [moved].compactMap(\.self) {
-      let family = try signed.family(of: candidate, alsoDeletedFrom: name)
-      let own = try all.prefix { !$0.isWholeModel }.filter { try !signed.links(of: $0.place).isDisjoint(with: family) }
-      if own.first == all[0] { return (candidate, own) }
-    }
-    throw ToolError(
-      .refused, "these versions may be of an earlier model with the name \(name)",
-      hint: again + " adds them to the model that you name")
-  }
-
-  /// A name can have been that of several models in turn. The deletion of each came after those of its single versions.
-  private func choose(_ all: [TrashItem], for target: String, _ signed: SignedRegistry) throws -> [TrashItem] {
-    if try signed.entries.get(target) != nil {
-      guard all[0].isWholeModel else { return Array(all.prefix { !$0.isWholeModel }) }
-      throw ToolError(
-        .refused, "there is another model \(target) by now", hint: again + " brings it back under a free name")
-    }
-    guard let first = all.firstIndex(where: \.isWholeModel) else {
-      throw ToolError(
-        .refused, "these are single versions, and there is no model \(target)",
-        hint: try signed.notes.trash(of: all[0].name).first(where: \.isWholeModel).flatMap(signed.face).map {
-          "the model comes first: "
-            + QuotedCommand.aimingAll(in: SignedRegistry.undeleting("\(all[0].name)@\($0.id.short)"), at: .here)
+  private func error(for obstacle: Undeletion.Obstacle) -> ToolError {
+    let again = "\(here: "hc-drive undelete --as NAME \(SafeText.word(model))")"
+    return switch obstacle {
+    case .unclearOrigin(let name):
+      ToolError(
+        .refused, "these versions may be of an earlier model with the name \(name)",
+        hint: again + " adds them to the model that you name")
+    case .nameTaken(let name):
+      ToolError(.refused, "there is another model \(name) by now", hint: again + " brings it back under a free name")
+    case .noModel(let name, let deletedModel):
+      ToolError(
+        .refused, "these are single versions, and there is no model \(name)",
+        hint: deletedModel.map {
+          "the model comes first: " + QuotedCommand.aimingAll(in: SignedRegistry.undeleting($0), at: .here)
         } ?? again + " adds them to another model")
     }
-    // What a rule has taken was not deleted by mistake, and would come back with tags that keep it for good.
-    if try [target, all[first].name].contains(where: signed.hasRule) { return [all[first]] }
-    return [all[first]] + all[(first + 1)...].prefix { !$0.isWholeModel }
   }
 }
 
 extension SignedRegistry {
-  /// Whether a model of this name was deleted or created later.
-  fileprivate func hasBegunAgain(_ name: String, after time: UInt64) throws -> Bool {
-    let later = try notes.trash(of: name).filter { $0.time > time }
-    return try later.contains(where: \.isWholeModel)
-      || ([name] + later.map(\.place)).contains { try history(of: $0).contains { $0.parent == nil && $0.time > time } }
-  }
-
-  /// The versions of a model or of a place in the trash, and their parents.
-  fileprivate func links(of name: String) throws -> Set<VersionID> {
-    Set(try history(of: name).flatMap { [$0.id, $0.parent ?? $0.id] })
-  }
-
-  /// The versions that parents connect with those of a model, by way of the trash of all its names and of one more.
-  fileprivate func family(of model: String, alsoDeletedFrom name: String) throws -> Set<VersionID> {
-    let names = try Set([model, name] + notes.formerNames(of: model))
-    var rest = try names.flatMap { try notes.trash(of: $0) }.map { try links(of: $0.place) }
-    var family = try links(of: model)
-    while let index = rest.firstIndex(where: { !$0.isDisjoint(with: family) }) {
-      family.formUnion(rest.remove(at: index))
-    }
-    return family
-  }
-
-  fileprivate func hasRule(for name: String) throws -> Bool {
-    (try SettingTable(notes.bee).retention().items() as [RetentionRule]).rule(for: name) != nil
-  }
-
   /// - Throws: when there is none.
   fileprivate func requireTrash(_ text: String) throws -> [TrashItem] {
     let items = try trash(naming: text)

@@ -12,9 +12,10 @@ enum RouteKind: CaseIterable {
   // The hub's routes for one model.
   case information, tree, paths, refs, commits, versions, changedFiles, card, file, link, manifest, blob, discussions
   case modelPage, checkRight, preupload, offerFiles, xetToken, xetDownload, commit, makeTag, makeBranch, deleteRef
-  case squash, duplicate, offerCopies
+  case describeRollback, rollBack, squash, duplicate, offerCopies
   // The hub's other routes, with those last that take a model away.
-  case modelList, summaries, tags, trash, whoAmI, checkCard, create, largeFile, xorb, shard, unknown, move, delete
+  case modelList, summaries, tags, trash, whoAmI, checkCard, create, largeFile, xorb, shard, unknown, undelete, move,
+    delete
   // The node's own routes.
   case page, ready, schema, list, record, history, drive, changes, status, conflicts, peers, health, metrics, graph
   case call, outcome
@@ -51,16 +52,21 @@ enum RouteKind: CaseIterable {
       ]
     case .makeTag: [#"POST \#(model)/tag/main {"tag":"v2"}"#]
     case .makeBranch: ["POST \(model)/branch/next {}"]
+    case .describeRollback: ["GET \(model)/rollback/main"]
+    case .rollBack: ["POST \(model)/rollback/main {}"]
     case .deleteRef: ["DELETE \(model)/tag/v1"]
     case .squash: ["POST \(model)/super-squash/main {}"]
     case .duplicate: [#"POST \#(model)/duplicate {"repository":"nlp/copy"}"#]
     case .offerCopies: [#"POST \#(model)/lfs-files/duplicate {"files":[{"sha256":"HASH"}]}"#]
     case .modelList:
-      ["", "?limit=1", "?full=true&cardData=true", "?sort=lastModified&limit=1", "?author=vision", "?search=NAME"]
-        .flatMap { ["GET /api/models" + $0, "GET /api/datasets" + $0] }
+      [
+        "", "?limit=1", "?expand=branches", "?full=true&cardData=true", "?sort=lastModified&limit=1", "?author=vision",
+        "?search=NAME",
+      ]
+      .flatMap { ["GET /api/models" + $0, "GET /api/datasets" + $0] }
     case .summaries: ["GET /api/summaries?name=NAME"]
     case .tags: ["GET /api/tags"]
-    case .trash: ["GET /api/trash"]
+    case .trash: ["GET /api/trash", "GET /api/trash?name=NAME", "GET /api/trash?name=NAME&revision=v1"]
     case .whoAmI: ["GET /api/whoami-v2"]
     case .checkCard: ["POST /api/validate-yaml {}"]
     case .create: [#"POST /api/repos/create {"name":"NAME","private":true}"#]
@@ -68,6 +74,11 @@ enum RouteKind: CaseIterable {
     case .xorb: ["POST /api/xet/HASH/v1/xorbs/default/HASH other bytes"]
     case .shard: ["POST /api/xet/HASH/v1/shards other bytes"]
     case .unknown: ["GET /api/spaces/NAME"]
+    case .undelete:
+      [
+        #"POST /api/repos/undelete {"name":"NAME"}"#, #"POST /api/repos/undelete {"name":"NAME","toRepo":"nlp/back"}"#,
+        #"POST /api/repos/undelete {"name":"nlp/own","toRepo":"NAME"}"#,
+      ]
     case .move:
       [
         #"POST /api/repos/move {"fromRepo":"nlp/own","toRepo":"NAME"}"#,
@@ -123,6 +134,7 @@ enum RouteKind: CaseIterable {
       case .create: .create
       case .delete: .delete
       case .move: .move
+      case .undelete: .undelete
       case .largeFile: .largeFile
       case .xorb: .xorb
       case .shard: .shard
@@ -155,6 +167,8 @@ enum RouteKind: CaseIterable {
       case .commit: .commit
       case .makeTag: .makeTag
       case .makeBranch: .makeBranch
+      case .describeRollback: .describeRollback
+      case .rollBack: .rollBack
       case .deleteRef: .deleteRef
       case .squash: .squash
       case .duplicate: .duplicate

@@ -17,7 +17,7 @@ enum Page {
     Files.list_js, Files.record_js, Files.history_js, Files.model_js, Files.card_js, Files.files_js, Files.versions_js,
     Files.hub_js, Files.pictures_js, Files.timeline_js, Files.dataset_js, Files.folders_js, Files.trash_js,
     Files.commands_js, Files.csv_js, Files.nodes_js, Files.status_js, Files.changes_js, Files.conflicts_js,
-    Files.refresh_js, Files.main_js)
+    Files.branches_js, Files.confirm_js, Files.refresh_js, Files.main_js)
   private static let style = text(Files.page_css)
   private static let html = Array(
     text(Files.page_html).replacing("/*STYLE*/", with: style).replacing("/*SCRIPT*/", with: script).utf8)

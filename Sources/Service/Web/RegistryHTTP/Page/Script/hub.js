@@ -13,6 +13,7 @@
  * @property {number} size
  * @property {number} files
  * @property {Upstream} [upstream] Where a mirror came from.
+ * @property {BranchSummary[]} [branches] Only in lists.
  * @property {Row} [cardData] The YAML of its card.
  * @typedef {'models' | 'datasets'} HubKind
  */
@@ -105,6 +106,7 @@ function hubSelection(kind) {
 async function findOnHub(kind, limit, cursor, signal) {
   const query = hubSelection(kind)
   query.set('limit', String(limit))
+  query.set('expand', 'branches')
   query.set('sort', place().get('index') === 'createdAt' ? 'createdAt' : 'lastModified')
   if (cursor) query.set('cursor', String(cursor))
   const reply = await ask('/api/' + kind + '?' + query, signal)
@@ -166,6 +168,7 @@ function summaryColumns({ kind }, records) {
   const trait = (name) => [name, (summary) => traitsOf(summary)[name].join(', ').slice(0, 200)]
   /** @type {[string, (summary: Summary) => Child][]} */
   const all = [trait('task'), ...(kind ? [trait('library')] : []), trait('licence'),
+    ['branches', (summary) => branchCell(summary.branches || [])],
     ['size', (summary) => make('span', { title: counted(summary.files, 'file') }, size(summary.size))],
     [isByCreation ? 'created' : 'changed', (summary) => day(isByCreation ? summary.createdAt : summary.lastModified)]]
   const none = () => make('span', { className: 'soft' }, 'no files')

@@ -18,7 +18,8 @@ async function chooseList() {
   const [before, { kind }] = [location.hash, hubName(place().get('entry') || '')]
   const found = await findOnHub(kind, 1, null, new AbortController().signal).catch(() => ({ records: [] }))
   if (location.hash !== before) return
-  history.replaceState(null, '', link({ collection: found.records.length ? kind : entries().id }))
+  const isOfHub = found.records.length || isLimited
+  history.replaceState(null, '', link({ collection: isOfHub ? kind : entries().id }))
   show()
 }
 
@@ -72,6 +73,7 @@ const showOpened = (collection, isNew) => (collection.hasModels ? showModel : sh
  */
 function takeKey(event) {
   const target = /** @type {HTMLElement} */ (event.target)
+  if (document.querySelector('dialog')) return
   if (event.key === '/' && !target.matches('input, select') && $('finder').offsetParent) {
     event.preventDefault()
     $('search').focus()
@@ -103,13 +105,16 @@ $('save').addEventListener('click', () => current && saveList(current))
 $('gate').addEventListener('submit', (event) => {
   event.preventDefault()
   takeToken()
-  show()
-  poll()
+  isListOld = true
+  // The new token may see other lists than the last one.
+  checkLimit().then(show, tell).then(poll)
 })
+$('sign-in').addEventListener('click', signIn)
 $('sign-out').addEventListener('click', signOut)
 document.addEventListener('keydown', takeKey)
 document.addEventListener('visibilitychange', () => document.hidden ? stream.abort() : poll())
 addEventListener('hashchange', show)
+addEventListener('hashchange', () => report())
 setInterval(poll, 5000)
 poll()
 show()

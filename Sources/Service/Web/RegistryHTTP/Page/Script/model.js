@@ -7,6 +7,8 @@
  * @property {Entry} entry
  * @property {Paged<Version>} versions
  * @property {number} needed How many replicas a version should have.
+ * @property {boolean} isWritable Whether the token may change it.
+ * @property {Refs} [refs] None for a mirror, whose branches follow its upstream.
  * @property {Version} [version] The one that is shown; none if the entry has no versions.
  * @property {string} revision The branch, tag or id by which programs get it.
  * @property {boolean} isAbsent Whether the address names a version that there is not.
@@ -51,14 +53,17 @@ async function showModel(list, name, isNew) {
     let failure
     // What the entry says stays in view, also when its versions cannot be read.
     model = await loadModel(entry).catch((error) => void (failure = make('p', { className: 'bad' }, explain(error))))
-    about = [...entryFacts(collection, entry, model && model.summary), failure]
+    const deleted = model && model.isAbsent ? await trashOf(entry.name, place().get('model.version')) : []
+    about = [...entryFacts(collection, entry, model && model.summary), failure, ...deleted]
   } catch (error) {
-    about = [absence(collection, error)]
+    const deleted = isMissing(error) ? await trashOf(keyParts(name)[0], null) : []
+    about = deleted.length ? deleted : [absence(collection, error)]
   }
   if (turn !== modelTurn) return
   fill($('model-head'), back, title, ...about)
-  fill($('model-side'), ...(model ? [upstreamPanel(model), versionPanel(model), commandPanel(model)] : []))
-  await showTab(name, model, turn)
+  fill($('model-side'),
+    ...model ? [upstreamPanel(model), versionPanel(model), branchPanel(model), commandPanel(model)] : [])
+  if (model || !isLimited) await showTab(name, model, turn); else $('model-body').hidden = true
 }
 
 /**
@@ -108,8 +113,9 @@ async function loadModel(entry) {
   if (!version) return { entry, ...found, files: { items: [] } }
   const path = modelPath(entry.name, 'revision', commitId(version))
   // The versions are worth showing without what the card says.
-  const [files, summary] = await Promise.all([filesOf(entry.name, version), get(path).catch(() => undefined)])
-  return { entry, ...found, files, summary }
+  const [files, summary, refs] = await Promise.all([filesOf(entry.name, version), get(path).catch(() => undefined),
+    version.upstream ? undefined : get(modelPath(entry.name, 'refs'))])
+  return { entry, ...found, files, summary, refs }
 }
 
 /**

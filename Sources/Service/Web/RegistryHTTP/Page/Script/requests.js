@@ -25,6 +25,8 @@ class Refusal extends Error {
     super(body.error || 'The server answers with the status ' + status + '.')
     this.status = status
     this.code = body.code
+    /** False for the answer of a proxy. */
+    this.hasText = Boolean(body.error)
   }
 }
 
@@ -45,11 +47,12 @@ const needsToken = async (reply) => reply.status === 401 ||
  * @param {string} path
  * @param {AbortSignal} [signal]
  * @param {Record<string, string>} fields
+ * @param {string} [body] Makes the request a POST.
  */
-async function ask(path, signal, fields = {}) {
+async function ask(path, signal, fields = {}, body) {
   const sent = token
   const headers = token ? { Authorization: 'Bearer ' + token, ...fields } : fields
-  const reply = await fetch(root + path, { headers, signal })
+  const reply = await fetch(root + path, { headers, signal, body, method: body ? 'POST' : 'GET' })
   const isRefused = await needsToken(reply)
   const { error } = isRefused ? await reply.clone().json().catch(() => ({})) : { error: '' }
   if (isRefused && sent === token) {
@@ -74,6 +77,13 @@ async function bodyOf(reply) {
  * @param {AbortSignal} [signal]
  */
 const get = (path, signal) => ask(path, signal).then(bodyOf)
+
+/**
+ * @param {string} path
+ * @param {object} body
+ */
+const post = (path, body) =>
+  ask(path, undefined, { 'Content-Type': 'application/json' }, JSON.stringify(body)).then(bodyOf)
 
 /**
  * The query of the next page of a list, if it has one. The rest of `Link` is not used, so that the token stays here.
@@ -117,6 +127,13 @@ async function checkLimit() {
   // A database that is no registry has no hub. A token that is refused may be granted later.
   if (reply.ok || reply.status === 404) checkedToken = sent
   return isLimited
+}
+
+/** Opens the form for a token where reading needs none, since changes always need one. */
+function signIn() {
+  $('gate').children[0].textContent = 'Your token'
+  $('gate').hidden = false
+  $('token').focus()
 }
 
 function takeToken() {

@@ -133,5 +133,6 @@ function showStatus() {
   fill($('summary'), parts.join(' · '))
   const caller = $('gate').hidden && nodeState && nodeState.caller
   fill($('caller'), ...caller ? ['Signed in as ', foreign(caller)] : [])
+  $('sign-in').hidden = Boolean(token) || !hasRegistry() || !$('gate').hidden
   $('sign-out').hidden = !token
 }

@@ -38,16 +38,17 @@ const isUpstreamBranch = (ref) => /^upstream\/[0-9a-f]{40}$/.test(ref)
  * The versions from the newest one to the wanted one, at least.
  * @param {string} name
  * @param {string} wanted A branch, a tag, or an id or its beginning; empty for `main`, or else the newest.
- * @returns {Promise<Omit<Model, 'entry' | 'files' | 'summary'>>}
+ * @returns {Promise<Omit<Model, 'entry' | 'files' | 'summary' | 'refs'>>}
  */
 async function loadVersions(name, wanted) {
-  let needed = 0
+  let [needed, isWritable] = [0, false]
   /** @type {Paged<Version>} */
   let versions = { items: [] }
   try {
     if (isHubName(name)) {
       versions = await getPage(modelPath(name, 'versions'), (body) => {
         needed = body.needed
+        isWritable = body.writable
         return body.versions
       })
     }
@@ -67,7 +68,7 @@ async function loadVersions(name, wanted) {
   const isAbsent = Boolean(wanted) && !find()
   // Programs know a mirror by the upstream's ids.
   const isUsable = !version || namesOf(version).includes(revision) && !version.upstream
-  return { versions, needed, version, revision: isUsable ? revision : lastingName(version), isAbsent }
+  return { versions, needed, isWritable, version, revision: isUsable ? revision : lastingName(version), isAbsent }
 }
 
 /**

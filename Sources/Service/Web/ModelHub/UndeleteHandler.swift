@@ -1,0 +1,93 @@
+import HTTP
+import HubProtocol
+import JSON
+import Models
+import Registry
+import RegistryNode
+
+/// Brings a model or some of its versions back from the trash, as `hc-drive undelete` does.
+struct UndeleteHandler {
+  private let request: HubRequest
+  private let readerPool: StoreReaderPool
+
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool) { (self.request, self.readerPool) = (request, readerPool) }
+
+  func undelete() throws {
+    let (body, name) = try deletedModel()
+    let newName = try body["toRepo"]?.nonEmptyText.map { try HubName.name(of: $0, type: body["type"]?.string) }
+    // The rights come first, so that a refusal tells nothing about another team's trash.
+    for name in [name] + [newName].compactMap(\.self) { try request.checkRight(toWrite: name) }
+    let access = try readerPool.access(for: request.caller)
+    let signed = try access.read()
+    let revision = body["revision"]?.nonEmptyText
+    let deletions = try signed.trash(of: name, revision)
+    guard !deletions.isEmpty else {
+      throw HubError(404, "the trash has nothing of \(name)\(revision.map { "@\($0)" } ?? "")")
+    }
+    let undeletion = try plan(deletions, as: newName, signed)
+    try request.transfer.checkWaiting()
+    let restored = try undeletion.carryOut(with: access)
+    guard restored.count == undeletion.items.count else {
+      throw HubError(
+        409,
+        "not all is back: \(undeletion.target) has other branches or tags of the same names by now, or has just changed"
+      )
+    }
+    if try access.read().hasTagsAgainstRule(undeletion.target) {
+      request.warn("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
+    }
+    let ids = try restored.flatMap { try signed.notes.standings(of: $0.place) }.map { JSON.string("\($0.id)") }
+    request.answer([
+      "name": .string(HubName.id(of: undeletion.target)), "entry": .string(undeletion.target), "versions": .array(ids),
+    ])
+  }
+
+  /// The body and the name in it. A name without an owner means that of the token's owner, unless the trash has the
+  /// name as it is.
+  private func deletedModel() throws -> (body: JSON, name: String) {
+    let (body, owned) = try request.model(taking: ["revision", "toRepo"])
+    guard body["organization"]?.nonEmptyText == nil,
+      case let plain = try HubName.name(of: body["name"]?.string ?? "", type: body["type"]?.string),
+      request.mayWrite(plain), try !readerPool.now({ try $0.notes.trash(of: plain) }).isEmpty
+    else { return (body, owned) }
+    return (body, plain)
+  }
+
+  private func plan(_ deletions: [TrashItem], as newName: String?, _ signed: SignedRegistry) throws -> Undeletion {
+    do {
+      return try Undeletion(of: deletions, as: newName, in: signed) {
+        try check(target: $0, isNew: $0 == newName, signed)
+      }
+    } catch let obstacle as Undeletion.Obstacle {
+      let text =
+        switch obstacle {
+        case .unclearOrigin(let name):
+          "these versions may be of an earlier model with the name \(name); toRepo names the model that gets them"
+        case .nameTaken(let name): "there is another model \(name) by now; toRepo names a free name instead"
+        case .noModel(let name, nil):
+          "these are single versions, and there is no model \(name); toRepo names the model that gets them"
+        case .noModel(_, let deletedModel?): "these are single versions; bring back their model \(deletedModel) first"
+        }
+      throw HubError(409, text)
+    }
+  }
+
+  /// - Parameter isNew: whether the caller has chosen the name.
+  private func check(target: String, isNew: Bool, _ signed: SignedRegistry) throws {
+    guard request.mayWrite(target) else {
+      throw HubError(
+        403, "the model of these versions now has a name that this token may not write; toRepo names another model")
+    }
+    guard try signed.entries.get(target) == nil else { return }
+    if isNew { try HubName.check(new: target) }
+    // Clients ignore the case of names, so they could not tell the two models apart.
+    if let other = try signed.notes.name(like: target, among: request.maySee), try signed.has(other), other != target {
+      throw HubError(409, "there is another model \(other) by now; toRepo names a free name instead")
+    }
+  }
+}
+
+extension JSON {
+  /// The text, unless it is empty. The hub treats an empty parameter as absent.
+  fileprivate var nonEmptyText: String? { string.flatMap { $0.isEmpty ? nil : $0 } }
+}

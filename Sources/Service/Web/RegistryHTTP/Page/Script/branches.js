@@ -1,0 +1,98 @@
+'use strict'
+// Where the branches of a model point, and the buttons that promote a version or roll a branch back.
+
+/**
+ * @typedef {{ name: string, targetCommit: string }} Ref
+ * @typedef {{ branches: Ref[], tags: Ref[] }} Refs
+ * @typedef {{ name: string, commit: string, tags: string[] }} BranchSummary
+ */
+
+/**
+ * The cell of a list: each branch with a tag of its version, or else with the version's id.
+ * @param {BranchSummary[]} branches
+ */
+function branchCell(branches) {
+  const shown = branches.slice(0, 4).map(({ name, commit, tags }) =>
+    make('span', { className: 'chip branch', title: name + ' is at ' + commit }, foreign(name), ' ',
+      make('span', { className: 'soft' }, foreign(tags[0] || commit.slice(0, 7)))))
+  return shown.length > 0 && make('div', { className: 'chips' }, ...shown, branches.length > shown.length && '…')
+}
+
+/**
+ * A version by its id, with its tags and the first line of its message where the page knows them.
+ * @param {Model} model
+ * @param {string} id
+ */
+function versionWords({ versions, refs }, id) {
+  const tags = (refs ? refs.tags : []).filter(({ targetCommit }) => targetCommit === id).map(({ name }) => name)
+  const { message } = versions.items.find((version) => version.id === id) || { message: '' }
+  const words = [...tags.slice(0, 3), message.split('\n')[0].slice(0, 80)].filter(Boolean).join(', ')
+  return make('span', {}, make('span', { className: 'key' }, abridged(id)),
+    ...words ? [' (', foreign(words), ')'] : [])
+}
+
+/** @param {Model} model */
+function branchPanel(model) {
+  const { refs, version, isWritable, isAbsent } = model
+  if (!refs || !version) return null
+  /** @type {(words: string, ariaLabel: string, onclick: () => void) => Child} */
+  const button = (words, ariaLabel, onclick) =>
+    isWritable && make('button', { type: 'button', ariaLabel, onclick }, words)
+  return make('section', { className: 'card', id: 'branches' }, make('h3', {}, 'Branches'),
+    ...refs.branches.map(({ name, targetCommit }) => bar(
+      make('span', {}, make('span', { className: 'chip branch' }, foreign(name)), ' ', commitLink(targetCommit)),
+      button('Roll back…', `Roll back ${name} of ${model.entry.name}`, () => askToRollBack(model, name).catch(tell)))),
+    // The label names the version, so that the panel is drawn again, with a new button, for another version.
+    !isAbsent && button('Promote this version…', `Promote ${abridged(version.id)} of ${model.entry.name}`,
+      () => askToPromote(model, version.id, refs.branches)))
+}
+
+/**
+ * Moves a branch, unless somebody else has moved the branch since the page has read its version.
+ * @param {Model} model
+ * @param {string} branch
+ * @param {string | undefined} from Undefined for a new branch.
+ * @param {string} to
+ * @returns {Promise<Child[]>}
+ */
+async function moveBranch(model, branch, from, to) {
+  const condition = from && { overwrite: true, parentCommit: from }
+  await post(modelPath(model.entry.name, 'branch', branch), { startingPoint: to, ...condition })
+  return ['The branch ', foreign(branch), ' is at ', versionWords(model, to), ' now.']
+}
+
+/**
+ * @param {Model} model
+ * @param {string} id
+ * @param {Ref[]} branches
+ */
+function askToPromote(model, id, branches) {
+  const others = branches.filter(({ targetCommit }) => targetCommit !== id)
+  const input = make('input', { required: true, autofocus: true, autocomplete: 'off', spellcheck: false })
+  input.setAttribute('list', 'branch-names')
+  const effect = note()
+  const present = () => (branches.find(({ name }) => name === input.value.trim()) || {}).targetCommit
+  input.oninput = () => {
+    const from = present()
+    fill(effect, ...from ? ['This moves the branch away from ', versionWords(model, from), '.']
+      : [input.value.trim() && 'This makes a new branch.'])
+  }
+  confirmChange('Promote a version', [
+    make('p', {}, 'Clients that load the branch will get ', versionWords(model, id), '.'),
+    make('label', {}, 'Branch ', input),
+    make('datalist', { id: 'branch-names' }, ...others.map(({ name }) => make('option', { value: name }))), effect
+  ], 'Promote', () => moveBranch(model, input.value.trim(), present(), id))
+}
+
+/**
+ * @param {Model} model
+ * @param {string} branch
+ */
+async function askToRollBack(model, branch) {
+  /** @type {{ commit: string, previous: string }} */
+  const { commit, previous } = await get(modelPath(model.entry.name, 'rollback', branch))
+  confirmChange('Roll back a branch', [
+    make('p', {}, 'The branch ', foreign(branch), ' is at ', versionWords(model, commit), '.'),
+    make('p', {}, 'Clients that load the branch will get ', versionWords(model, previous), ' again.')
+  ], 'Roll back', () => moveBranch(model, branch, commit, previous))
+}
