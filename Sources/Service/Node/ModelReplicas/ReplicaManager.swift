@@ -64,6 +64,7 @@ package final class ReplicaManager {
   private var expiry = Expiry()
   private var rules = RuleEnforcer()
   private var displaced: DisplacedVersions?
+  private var catchUpWait = CatchUpWait()
   private var ages = RetentionClock()
   private let uses: UseExchange
   private var mainDriveSync: MainDriveSync
@@ -255,7 +256,7 @@ package final class ReplicaManager {
     for time in [
       replicas.nextDeadline, leases.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
       keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline, displaced?.nextDeadline,
-      displaced?.length ?? .max < catalog.cursor.length ? nil : rules.nextDeadline,
+      catchUpWait.nextDeadline, displaced?.length ?? .max < catalog.cursor.length ? nil : rules.nextDeadline,
     ] { wake(at: time) }
     if replicas.queue.isBusy || !isCurrent { wake(at: now) }
     // Hold back operations that some member may not support. The next plan retries them.
@@ -298,12 +299,14 @@ package final class ReplicaManager {
   }
 
   private func surplus() throws -> [DatabaseOperation] {
+    let hasCaughtUp = stepCatchUpWait()
     guard let signed = models.notes, !catalog.items.isEmpty || rules.nextDeadline ?? displaced?.nextDeadline != nil
     else { return [] }
     var displaced = try displaced ?? DisplacedVersions(storedAt: node)
     let (clocks, length) = (heartbeats.clocks(at: now), catalog.cursor.length)
+    let knowsAges = hasCaughtUp && ages.length >= length
     let released = try displaced.step(models, of: node, at: now) {
-      ages.length < length ? nil : ages.age(of: $0?.bytes ?? [], clocks, at: now)
+      knowsAges ? ages.age(of: $0?.bytes ?? [], clocks, at: now) : nil
     }
     self.displaced = displaced
     rules.noteChanges(of: Set(released.flatMap { catalog.byID[$0] ?? [] }.map(\.key.name)))
@@ -313,6 +316,14 @@ package final class ReplicaManager {
         catalog, signed: signed, newest: VersionTable(node.records.bee), sparing: displaced,
         time: node.store.context.clock(), at: now)
     }
+  }
+
+  /// - Returns: whether the node has had the chance to read the latest moves of branches and tags.
+  private func stepCatchUpWait() -> Bool {
+    let indexers = membership.indexers
+    let upCount = catalog.items.isEmpty ? 0 : indexers.count { $0 == node.localKey || heartbeats.isUp($0, at: now) }
+    let view = models.viewKey.flatMap { replicator.core(discoveryKey(of: $0)) }
+    return catchUpWait.step(hearsMajority: upCount > indexers.count / 2, isBehind: view?.claimedLength != nil, at: now)
   }
 
   /// The feature gate. As for calls, it uses the heartbeats in memory, because the node stores none for a member whose

@@ -67,7 +67,7 @@ struct RetentionCommand: AuditedCommand {
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {
       Messages.warning(
-        "the first commit of a large upload sends the upload before it to the trash, even if the rest fails; "
+        "the first commit of a large upload sends the upload before it to the trash, a day later, even if the rest fails; "
           + "--keep-last 2 avoids that")
     }
     let surplusCount = plan.values.joined().joined().count
@@ -85,7 +85,7 @@ struct RetentionCommand: AuditedCommand {
       Messages.note("the nodes \(previews ? "would" : "will") move \(counted(surplusCount, "version")) to the trash")
     }
     if sparedCount > 0 {
-      Messages.note("\(counted(sparedCount, "version")) that a promotion or rollback displaced will go within a day")
+      Messages.note("\(counted(sparedCount, "version")) that a branch or tag has just left will go within a day")
     }
     if rules.contains(where: \.isSuspended) { Messages.hint(Self.resumingHint) }
     if let doubt { Messages.warning("the rules wait: \(doubt)") }

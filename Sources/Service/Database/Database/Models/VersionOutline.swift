@@ -39,6 +39,12 @@ package struct VersionOutline {
     return UInt64(words[0]).map { ($0, start) }
   }
 
+  /// Whether this version is a later part of the upload that made `parent`.
+  package func continues(_ parent: VersionOutline) -> Bool {
+    guard let series else { return false }
+    return series == parent.series && part > parent.part || series == parent.subseries && part > 1
+  }
+
   /// The versions that belong to none of the newest `count` uploads, the oldest first.
   package static func versions(in all: [VersionID: VersionOutline], beyondNewest count: UInt64) -> [VersionID] {
     // A version's time is always later than its parent's, whatever the publisher's clock shows.
@@ -69,9 +75,11 @@ extension VersionTable {
     of name: String, known: (VersionID) -> VersionOutline? = { _ in nil }
   ) throws -> [VersionID: VersionOutline] {
     try standings(of: name).filter(\.standing.isFinished).reduce(into: [:]) { all, item in
-      all[item.id] =
-        try known(item.id)
-        ?? VersionOutline(bytes(ofVersion: item.id, name).flatMap { try? ModelVersion(decoding: $0) })
+      all[item.id] = try known(item.id) ?? outline(of: item.id, name)
     }
+  }
+
+  package func outline(of id: VersionID, _ name: String) throws -> VersionOutline {
+    VersionOutline(try bytes(ofVersion: id, name).flatMap { try? ModelVersion(decoding: $0) })
   }
 }

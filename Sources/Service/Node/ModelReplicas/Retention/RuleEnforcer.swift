@@ -37,10 +37,10 @@ struct RuleEnforcer {
       if !rules.isEmpty { noteChanges(of: Set(catalog.items.keys.map(\.name))) }
     }
     if retry.time <= now { pending.formUnion(exchange(&retry, with: ([], now + Self.retryMilliseconds)).names) }
+    guard !pending.isEmpty, case let spared = displaced.ids else { return [] }
     var due: [DatabaseOperation] = []
     for key in Array(pending.prefix(Self.modelsPerStep)) {
       if case let name = key.text, let rule = rules.rule(for: name) {
-        let spared = displaced.ids
         let ids = try [signed, newest].map {
           try rule.surplus(of: name, in: $0) { catalog.byID[$0]?.first?.outline }.filter { id in
             !spared.contains(id) && catalog.byID[id]?.first.map { displaced.mayInclude($0.version) } != true
