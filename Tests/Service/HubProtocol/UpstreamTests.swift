@@ -1,3 +1,4 @@
+import Definitions
 import HubProtocol
 import JSON
 import ModelCard
@@ -24,6 +25,21 @@ import Upstream
   ])
   func anAddressThatCanBeMisreadIsNone(text: String) {
     #expect(WebAddress("https://hub.example/")?.following(text) == nil)
+  }
+
+  /// Git's ids of the empty file: by SHA-1, by SHA-256, and what an earlier release leaves of the second.
+  @Test(arguments: [
+    "e69de29bb2d1d6434b8b29ae775ad8c2e48c5391", "473a0f4c3be8a93681a267e3b1e9a7dcda1185436fe141f7749120a303721813",
+    "473a0f4c3be8a93681a267e3b1e9a7dcda118543",
+  ])
+  func aSmallFileIsVerifiedByEachKindOfID(digits: String) throws {
+    func verify(_ digits: String) throws {
+      let id = try #require(GitID(text: digits))
+      var check = ContentCheck(FileList.File(path: "empty", byteCount: 0, content: .small(gitID: id)))
+      try check.finish()
+    }
+    try verify(digits)
+    #expect(throws: UpstreamFailure.self) { try verify(String(digits.dropLast()) + "f") }
   }
 
   @Test func onlyTheInternetIsPublic() {

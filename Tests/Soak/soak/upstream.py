@@ -2,7 +2,8 @@
 
 It serves FOLDER/OWNER/NAME and FOLDER/datasets/OWNER/NAME; a change of the files is a new commit of `main`. NAME@REF is
 another branch, or a tag if REF begins with v. A link in place of such a folder is a former name. Its `.facts` has
-further members of the information. The first line of the output has the address, and each further one a request. It
+further members of the information; with `hashAlgorithm` sha256 the ids have 64 digits, and with `storageVersion` 2
+large files have no SHA-256. The first line of the output has the address, and each further one a request. It
 ends with its parent. It announces Xet without serving it, so the Python client needs HF_HUB_DISABLE_XET=1.
 
 FOLDER/.fault may hold a JSON object, or a list of them, that spoils the answers whose path matches `on`:
@@ -34,7 +35,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -51,6 +52,7 @@ class Content:
     size: int
     git_id: str
     sha256: str
+    has_lfs: bool = True
 
     @property
     def etag(self) -> str:
@@ -58,9 +60,9 @@ class Content:
 
 
 @cache
-def keep(root: Path, file: Path, stamp: tuple[int, int]) -> Content:
+def keep(root: Path, file: Path, stamp: tuple[int, int], algorithm: str) -> Content:
     """Copies a file, so that its commit outlasts a change."""
-    git, digest = hashlib.sha1(b"blob %d\0" % stamp[0]), hashlib.sha256()
+    git, digest = hashlib.new(algorithm, b"blob %d\0" % stamp[0]), hashlib.sha256()
     copy = root / f".content-{threading.get_ident()}"
     with file.open("rb") as source, copy.open("wb") as target:
         while block := source.read(1 << 20):
@@ -69,6 +71,10 @@ def keep(root: Path, file: Path, stamp: tuple[int, int]) -> Content:
             target.write(block)
     kept = copy.rename(root / f".content-{digest.hexdigest()}")
     return Content(kept, stamp[0], git.hexdigest(), digest.hexdigest())
+
+
+def facts(folder: Path) -> dict[str, Any]:
+    return dict(json.loads((folder / ".facts").read_text())) if (folder / ".facts").exists() else {}
 
 
 def entries(files: dict[str, Content]) -> dict[str, dict[str, object]]:
@@ -80,8 +86,9 @@ def entries(files: dict[str, Content]) -> dict[str, dict[str, object]]:
     for path, content in files.items():
         items[path] = {"type": "file", "path": path, "size": content.size, "oid": content.git_id}
         if content.size >= LARGE:
-            items[path] |= {"lfs": {"oid": content.sha256, "size": content.size, "pointerSize": 130},
-                            "xetHash": content.sha256[::-1]}
+            items[path]["xetHash"] = content.sha256[::-1]
+            if content.has_lfs:
+                items[path]["lfs"] = {"oid": content.sha256, "size": content.size, "pointerSize": 130}
     return items
 
 
@@ -149,9 +156,15 @@ class Hub(ThreadingHTTPServer):
 
     def head(self, folder: Path, source: Path) -> str:
         """Records the files in `source` as a commit of the repository in `folder`."""
-        files = {str(file.relative_to(source)): keep(self.root, file, (file.stat().st_size, file.stat().st_mtime_ns))
+        kind = facts(folder)
+        algorithm = "sha256" if kind.get("hashAlgorithm") == "sha256" else "sha1"
+        files = {str(file.relative_to(source)):
+                 keep(self.root, file, (file.stat().st_size, file.stat().st_mtime_ns), algorithm)
                  for file in sorted(source.rglob("*")) if file.is_file() and file.name != ".facts"}
-        commit = hashlib.sha1(repr([(path, content.sha256) for path, content in files.items()]).encode()).hexdigest()
+        if kind.get("storageVersion") == 2:
+            files = {path: replace(content, has_lfs=False) for path, content in files.items()}
+        listed = repr([(path, content.sha256) for path, content in files.items()])
+        commit = hashlib.new(algorithm, listed.encode()).hexdigest()
         self.commits[folder, commit] = files
         return commit
 
@@ -224,10 +237,9 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(404, {}, {"X-Error-Code": "RevisionNotFound"})
         files = self.server.commits[folder, commit]
         if verb == "revision":
-            facts = json.loads((folder / ".facts").read_text()) if (folder / ".facts").exists() else {}
             siblings = [{"rfilename": path} for path in files]
             self.answer(200, {"id": name.removeprefix("datasets/"), "sha": commit, "xetEnabled": True,
-                              "siblings": siblings, **facts})
+                              "siblings": siblings, **facts(folder)})
         elif verb == "tree":
             self.tree(files, path, fault)
         elif verb == "paths-info":

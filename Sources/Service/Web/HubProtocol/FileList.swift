@@ -10,10 +10,12 @@ package struct FileList: Sendable {
     package enum Content: Sendable, Hashable {
       /// By their SHA-256.
       case own(Fixed32)
-      /// By the SHA-1 that git gives them.
-      case small(gitID: VersionID)
+      /// By the hash that git gives them.
+      case small(gitID: GitID)
       /// By their SHA-256, and by git's id and the size of the pointer to them.
-      case large(Fixed32, gitID: VersionID, pointerSize: UInt64)
+      case large(Fixed32, gitID: GitID, pointerSize: UInt64)
+      /// Only by a Xet hash, which a node cannot compute. A large file of a repository with `storageVersion` 2 is so.
+      case xet(gitID: GitID)
     }
 
     package let path: String
@@ -27,7 +29,15 @@ package struct FileList: Sendable {
     package var hash: Fixed32? {
       switch content {
       case .own(let hash), .large(let hash, _, _): hash
-      case .small: nil
+      case .small, .xet: nil
+      }
+    }
+
+    /// The id that git has for a file of an upstream.
+    package var gitID: GitID? {
+      switch content {
+      case .own: nil
+      case .small(let id), .large(_, let id, _), .xet(let id): id
       }
     }
 
@@ -38,7 +48,7 @@ package struct FileList: Sendable {
     fileprivate var objectID: String {
       switch content {
       case .own(let hash): String(hash.description.prefix(40))
-      case .small(let id), .large(_, let id, _): id.description
+      case .small(let id), .large(_, let id, _), .xet(let id): id.description
       }
     }
 
@@ -50,13 +60,18 @@ package struct FileList: Sendable {
       } ?? []
     }
 
-    package var item: JSONObject { JSONObject(FileList.item("file", path, objectID, byteCount) + large(as: "oid")) }
+    package var item: JSONObject {
+      var item = JSONObject(FileList.item("file", path, objectID, byteCount) + large(as: "oid"))
+      // A value that is no hash marks the kind of file, and keeps clients from downloading by Xet.
+      if case .xet = content { item["xetHash"] = "none" }
+      return item
+    }
   }
 
-  package let id: VersionID
+  package let id: GitID
   package let files: [File]
 
-  package init(id: VersionID, files: [File]) { (self.id, self.files) = (id, files) }
+  package init(id: GitID, files: [File]) { (self.id, self.files) = (id, files) }
 
   package var byteCount: UInt64 { files.reduce(0) { min($0 + $1.byteCount, 1 << 62) } }
 

@@ -6,13 +6,13 @@ package struct HubError: Error, Equatable {
   package let text: String
   package let code: String?
   /// The version that lacks a file. Clients remember that for ever.
-  package let version: VersionID?
+  package let version: GitID?
   /// How long the client should wait before it asks again.
   package private(set) var waitSeconds: UInt64?
   /// What a person must hear, whatever the request was.
   private(set) var ownWarning: String?
 
-  package init(_ status: Int, _ text: String, code: String? = nil, version: VersionID? = nil) {
+  package init(_ status: Int, _ text: String, code: String? = nil, version: GitID? = nil) {
     (self.status, self.text, self.code, self.version) = (status, text, code, version)
   }
 
@@ -49,7 +49,7 @@ package struct HubError: Error, Equatable {
   package static func noRevision(_ text: String) -> Self { Self(404, text, code: "RevisionNotFound") }
 
   /// Only the list of a signed version may be the reason for this.
-  package static func noFile(_ path: String, in version: VersionID?) -> Self {
+  package static func noFile(_ path: String, in version: GitID?) -> Self {
     Self(404, "the version has no \(path)", code: "EntryNotFound", version: version)
   }
 }

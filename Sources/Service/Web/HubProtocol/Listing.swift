@@ -12,11 +12,12 @@ package struct Listing: Sendable {
   }
 
   package func file(_ path: String) throws(HubError) -> ModelVersion.File {
-    guard let file = files.first(where: { $0.path.isExactly(path) }) else { throw .noFile(path, in: id) }
+    guard let file = files.first(where: { $0.path.isExactly(path) }) else { throw .noFile(path, in: GitID(id)) }
     return file
   }
 
   package var list: FileList {
-    FileList(id: id, files: files.map { FileList.File(path: $0.path, byteCount: $0.byteCount, content: .own($0.hash)) })
+    FileList(
+      id: GitID(id), files: files.map { FileList.File(path: $0.path, byteCount: $0.byteCount, content: .own($0.hash)) })
   }
 }

@@ -25,7 +25,7 @@ struct DownloadHandler {
 
   /// A file of a commit. Nothing is fetched until it is read.
   private struct Found {
-    let commit: VersionID
+    let commit: GitID
     let (path, tag): (String, String)
     let byteCount: UInt64
     var isDoubted = false
@@ -36,7 +36,7 @@ struct DownloadHandler {
     switch revision {
     case .own(let listing):
       let (file, files) = (try listing.file(path), VersionFiles(listing.version, readerPool))
-      return Found(commit: listing.id, path: path, tag: "\(file.hash)", byteCount: file.byteCount) {
+      return Found(commit: GitID(listing.id), path: path, tag: "\(file.hash)", byteCount: file.byteCount) {
         try files.read($0, of: file, $1)
       }
     case .mirrored(let commit):
@@ -44,13 +44,18 @@ struct DownloadHandler {
       guard !HubSnapshot.escapesOnWindows(path) else {
         throw HubError(403, "\(path) is not served, since that path leaves its folder on Windows")
       }
+      if case .unsupported(let text)? = ContentCheck.obstacle(toChecking: file) {
+        // Clients take the status for an outage, but print a warning.
+        request.warn(text)
+        throw HubError(501, text)
+      }
       var (waiting, read) = (Optional(commit), Read?.none)
       // An empty file is never read, so start its fetch here to have it mirrored like the others.
       if file.byteCount == 0, request.head.method == "GET" {
         _ = try? mirrors.fetches.reader(of: 0..<0, file, in: commit, for: request)
       }
       return Found(
-        commit: commit.snapshot.commit, path: path, tag: file.tag, byteCount: file.byteCount,
+        commit: commit.snapshot.id, path: path, tag: file.tag, byteCount: file.byteCount,
         isDoubted: commit.snapshot.doubted.contains(file.tag)
       ) { [mirrors, request] in
         if let commit = waiting.take() { read = try mirrors.fetches.reader(of: $0, file, in: commit, for: request) }

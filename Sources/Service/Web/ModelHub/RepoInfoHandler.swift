@@ -48,7 +48,7 @@ struct RepoInfoHandler {
   /// The single commit that is reported for a mirror, which has no history.
   private static func commit(_ snapshot: HubSnapshot) -> JSONObject {
     JSONObject([
-      ("id", .string("\(snapshot.commit)")), ("title", .string("Fetched from \(snapshot.source)")), ("message", ""),
+      ("id", .string("\(snapshot.id)")), ("title", .string("Fetched from \(snapshot.source)")), ("message", ""),
       ("authors", .array([])),
       ("date", Summaries.time("lastModified", of: snapshot)),
     ])
@@ -100,7 +100,7 @@ struct RepoInfoHandler {
     let main = Result { try mirrors.revision(name, ModelOperation.main, for: request, needing: .paths) }
     let refs: [Upstream.Ref]
     if case .mirrored(let commit)? = try? main.get() {
-      refs = try refsOfMirror(name, main: commit.snapshot.commit)
+      refs = try refsOfMirror(name, main: commit.snapshot.id)
     } else {
       let own = try readerPool.read(name) { registry in
         if try !registry.isPublished(name) { _ = try main.get() }
@@ -120,11 +120,11 @@ struct RepoInfoHandler {
   }
 
   private static func ref(_ own: VersionTable.Ref) -> Upstream.Ref {
-    Upstream.Ref(kind: own.isTag ? "tags" : "branches", name: own.name, commit: own.id)
+    Upstream.Ref(kind: own.isTag ? "tags" : "branches", name: own.name, commit: GitID(own.id))
   }
 
   /// The upstream's refs and the registry's. A name that does not follow the upstream has the commit that it has here.
-  private func refsOfMirror(_ name: String, main: VersionID?) throws -> [Upstream.Ref] {
+  private func refsOfMirror(_ name: String, main: GitID?) throws -> [Upstream.Ref] {
     var (refs, isFresh) = try mirrors.upstreamRefs(of: name, for: request)
     func merge(_ ref: Upstream.Ref) {
       guard let index = refs.firstIndex(where: { [$0.name, $0.path].contains(ref.name) }) else {
@@ -138,7 +138,7 @@ struct RepoInfoHandler {
     for own in all where (own.isTag || !Mirror.isReserved(own.name)) && (main == nil || own.name != ModelOperation.main)
     {
       var (ref, version) = (Self.ref(own), try readerPool.listing(name, own.name).version)
-      ref.commit = Mirror.commit(of: version) ?? own.id
+      ref.commit = Mirror.gitID(of: version) ?? ref.commit
       let isHeld = all.contains { $0.name == Mirror.hold(of: own.name) }
       if !refreshes || own.isTag || isHeld || version.author != Mirror.author { merge(ref) }
     }
@@ -184,7 +184,8 @@ struct RepoInfoHandler {
         func names(isTag: Bool) -> JSON {
           .array(refs[id, default: []].filter { $0.isTag == isTag }.map { .string($0.name) })
         }
-        let commit = refs[id, default: []].lazy.compactMap { Mirror.commit(ofBranch: $0.name) }.first
+        let key = refs[id, default: []].lazy.compactMap { Mirror.commit(ofBranch: $0.name) }.first
+        let commit = key.map { Mirror.gitID(of: version) ?? GitID($0) }
         return [
           "id": .string("\(id)"), "upstream": commit.map { .string("\($0)") } ?? .null,
           "parent": version.parent.map { .string("\($0)") } ?? .null,

@@ -23,7 +23,7 @@ final class Resumption: Sendable {
   func allows(
     _ head: HTTPRequest, _ name: String, _ typed: String, _ path: String, in revision: Revision, tag: String
   ) throws -> Bool {
-    guard VersionID(text: typed) == nil else { return true }
+    guard GitID(text: typed) == nil else { return true }
     let address = [name, typed, path].map(ExactText.init).hashValue
     let hasChanged = sent.withLock { sent in
       if sent.count >= Self.rememberedCount { sent = [:] }
@@ -44,7 +44,9 @@ extension SignedRegistry {
     // If the name once belonged to another model, or has versions in the trash, the file may have differed.
     guard try notes.newName(of: name) == nil, try notes.trash(of: name).isEmpty else { return true }
     guard !ref.isTag else { return false }
-    guard case .own(let listing) = now else { return try notes.commits(of: name).contains { $0.commit != now.list.id } }
+    guard case .own(let listing) = now else {
+      return try notes.commits(of: name).contains { $0.commit != now.list.id.key }
+    }
     // The branch may have pointed to any version, including a deleted one.
     let (hash, ids) = (try listing.file(path).hash, Set(try finished(name)))
     return try ids.contains { id in

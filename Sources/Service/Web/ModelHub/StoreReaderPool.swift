@@ -154,6 +154,7 @@ final class StoreReaderPool: @unchecked Sendable {
   func problem(_ error: any Error) -> HubError {
     if let failure = error as? UpstreamFailure, let hub = settings.upstream?.hub.address {
       return switch failure {
+      case .unsupported(let text): HubError(501, text)
       case .noModel: HubError(404, failure.text(of: hub), code: "RepoNotFound")
       case .noRevision: .noRevision(failure.text(of: hub))
       case .gated: HubError(403, failure.text(of: hub), code: "GatedRepo")

@@ -253,6 +253,7 @@ package struct SignedRegistry {
   private func ids(of name: String, beginning text: String) throws -> [VersionID] {
     guard text.count >= 5, text.allSatisfy(\.isHexDigit) else { return [] }
     if let id = VersionID(text: text) { return try notes.standing(name, id) == nil ? [] : [id] }
+    if text.count > 2 * VersionID.byteCount { return try notes.version(ofLongCommit: text, name).map { [$0] } ?? [] }
     func fits(_ id: VersionID) -> Bool { id.description.hasPrefix(text.lowercased()) }
     let own = try notes.standings(of: name).map(\.id).filter(fits)
     return try own.isEmpty ? notes.commits(of: name).filter { fits($0.commit) }.map(\.id) : own

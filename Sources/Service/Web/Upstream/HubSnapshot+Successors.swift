@@ -8,7 +8,7 @@ extension HubSnapshot {
   /// template, or weights in another format or number of shards.
   package func successors(of paths: Set<ExactText>, in old: HubSnapshot) -> [FileList.File] {
     func folder(_ file: FileList.File) -> [Substring] { file.path.split(separator: "/").dropLast() }
-    func size(_ files: [FileList.File]) -> UInt64 { FileList(id: commit, files: files).byteCount }
+    func size(_ files: [FileList.File]) -> UInt64 { FileList(id: id, files: files).byteCount }
     let (before, files) = (old.storableFiles, storableFiles)
     let had = before.filter { paths.contains($0.path) }
     guard had.count < before.count || had.isEmpty else { return files }

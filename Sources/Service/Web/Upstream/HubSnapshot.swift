@@ -23,7 +23,10 @@ package struct HubSnapshot: Sendable {
   package let unstorableFiles: [FileList.File]
   private let positions: [ExactText: Int]
 
-  package var commit: VersionID { list.id }
+  /// The commit's id for clients and for the upstream.
+  package var id: GitID { list.id }
+  /// The commit's id within the registry.
+  package var commit: VersionID { id.key }
   package var isRestricted: Bool { Self.isRestricted(information) }
 
   package var storableFiles: [FileList.File] {
@@ -37,14 +40,14 @@ package struct HubSnapshot: Sendable {
   }
 
   init(
-    name: String, source: String, commit: VersionID, time: UInt64, information: JSONObject, files: [FileList.File]
+    name: String, source: String, id: GitID, time: UInt64, information: JSONObject, files: [FileList.File]
   ) throws {
     guard files.count <= Self.maximumFileCount else { throw Self.tooLong }
     (self.name, self.source, self.time) = (name, source, time)
     // A client that hears of Xet asks for a download that no node gives.
     self.information = JSONObject(
       information.filter { $0.key != "siblings" && !$0.key.lowercased().hasPrefix("xet") }.map { ($0.key, $0.value) })
-    list = FileList(id: commit, files: files.sorted { ExactText($0.path) < ExactText($1.path) })
+    list = FileList(id: id, files: files.sorted { ExactText($0.path) < ExactText($1.path) })
     unstorableFiles = list.files.filter { Self.obstacle(toStoring: $0.path) != nil }
     positions = try Dictionary(list.files.enumerated().map { (ExactText($1.path), $0) }) { [list] first, _ in
       throw UpstreamFailure.wrong("lists \(list.files[first].path) twice")
@@ -91,22 +94,45 @@ package struct HubSnapshot: Sendable {
       let path = item["path"]?.string ?? ""
       if !isRelative(path), let obstacle = obstacle(toStoring: path) { throw obstacle }
       let large = item["lfs"].flatMap { $0.isNull ? nil : $0 }
-      guard item["type"] == "file", let id = item["oid"]?.string.flatMap({ VersionID(text: $0) }),
+      guard item["type"] == "file", let digits = item["oid"]?.string,
+        let id = GitID(text: digits + (item[idRestField]?.string ?? "")),
         let size = (large?["size"] ?? item["size"])?.unsigned, size < 1 << 50
       else { throw UpstreamFailure.wrong("lists \(path) without its kind, size or id") }
-      guard let large else { return FileList.File(path: path, byteCount: size, content: .small(gitID: id)) }
-      guard let hash = try? Fixed32(sha256: large["oid"]?.string) else {
-        // So the public hub shows a gated model to those who may not read it.
-        throw large["oid"]?.string?.hasPrefix("*") == true
-          ? UpstreamFailure.gated("hides the hash of \(path): the owner of --upstream-token must accept the licence")
-          : .wrong("lists \(path) without its SHA-256")
-      }
       return FileList.File(
-        path: path, byteCount: size, content: .large(hash, gitID: id, pointerSize: large["pointerSize"]?.unsigned ?? 0))
+        path: path, byteCount: size, content: try content(of: path, id, large, item["xetHash"]?.string))
     }
   }
 
+  /// - Parameter large: the field `lfs` of the file's item.
+  private static func content(
+    of path: String, _ id: GitID, _ large: JSON?, _ xetHash: String?
+  ) throws -> FileList.File.Content {
+    let digits = large?["oid"]?.string
+    // So the public hub shows a gated model to those who may not read it.
+    if (digits ?? xetHash)?.hasPrefix("*") == true {
+      throw UpstreamFailure.gated("hides the hash of \(path): the owner of --upstream-token must accept the licence")
+    }
+    if digits == nil, xetHash != nil { return .xet(gitID: id) }
+    guard let large else { return .small(gitID: id) }
+    guard let hash = try? Fixed32(sha256: digits) else {
+      throw UpstreamFailure.wrong("lists \(path) without its SHA-256")
+    }
+    return .large(hash, gitID: id, pointerSize: large["pointerSize"]?.unsigned ?? 0)
+  }
+
   // MARK: In the registry
+
+  /// Earlier releases read only ids of 40 digits, so a stored item has the other digits of a long id in this field.
+  private static let idRestField = "oidRest"
+
+  private static func storedItem(of file: FileList.File) -> JSON {
+    var item = file.item
+    if let id = file.gitID, id.isLong {
+      item["oid"] = .string("\(id.key)")
+      item[idRestField] = .string(Hex.encode(Array(id.bytes.dropFirst(VersionID.byteCount))))
+    }
+    return .object(item)
+  }
 
   /// Nil for a file that only has the name of a mirror's list.
   package init?(decoding bytes: [UInt8]) {
@@ -114,8 +140,10 @@ package struct HubSnapshot: Sendable {
       let commit = json["commit"]?.string.flatMap({ VersionID(text: $0) }), let time = json["time"]?.unsigned,
       let information = json["information"]?.object
     else { return nil }
+    let whole = information["sha"]?.string.flatMap { GitID(text: $0) }
+    let id = whole.flatMap { $0.key == commit ? $0 : nil } ?? GitID(commit)
     try? self.init(
-      name: name, source: source, commit: commit, time: time, information: information,
+      name: name, source: source, id: id, time: time, information: information,
       files: Self.files(in: json["files"]) + Self.files(in: json["unstorable"] ?? []))
     doubted = Set(json["doubted"]?.array?.compactMap(\.string) ?? [])
   }
@@ -123,8 +151,8 @@ package struct HubSnapshot: Sendable {
   package func encoded() -> [UInt8] {
     let json: JSON = [
       "name": .string(name), "source": .string(source), "commit": .string("\(commit)"), "time": .count(time),
-      "information": .object(information), "files": .array(storableFiles.map { .object($0.item) }),
-      "unstorable": .array(unstorableFiles.map { .object($0.item) }),
+      "information": .object(information), "files": .array(storableFiles.map(Self.storedItem)),
+      "unstorable": .array(unstorableFiles.map(Self.storedItem)),
       "doubted": .array(doubted.sorted().map { .string($0) }),
     ]
     return json.utf8() + [10]
@@ -146,11 +174,11 @@ package struct HubSnapshot: Sendable {
 
   /// Whether a revision is its id, or the beginning of that.
   package func isNamed(by revision: String) -> Bool {
-    revision.count >= 5 && "\(commit)".hasPrefix(revision.lowercased())
+    revision.count >= 5 && id.begins(with: revision)
   }
 
   /// - Parameter version: has the list, and some of the files.
   package func message(for version: ModelVersion) -> String {
-    Mirror.message(source, commit, keeping: version.files.count - 1, of: list.files.count)
+    Mirror.message(source, id, keeping: version.files.count - 1, of: list.files.count)
   }
 }

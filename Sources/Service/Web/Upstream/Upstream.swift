@@ -13,17 +13,19 @@ import Synchronization
 package final class Upstream: Sendable {
   /// What the upstream says of a revision.
   package struct Information: Sendable {
-    package let commit: VersionID
+    package let id: GitID
     let members: JSONObject
     /// The paths of all files; nil if it names none, or one that git cannot have.
     package let paths: [String]?
 
-    init(commit: VersionID, members: JSONObject) {
+    init(id: GitID, members: JSONObject) {
       let named = members["siblings"]?.array?.compactMap { $0["rfilename"]?.string }
-      (self.commit, self.members) = (commit, members)
+      (self.id, self.members) = (id, members)
       paths = named?.allSatisfy(HubSnapshot.isRelative) == true ? named : nil
     }
 
+    /// The commit's id within the registry.
+    package var commit: VersionID { id.key }
     package var isRestricted: Bool { HubSnapshot.isRestricted(members) }
 
     /// Whether it names other files than the list that was fetched first.
@@ -39,9 +41,9 @@ package final class Upstream: Sendable {
     package static let kinds = ["branches", "tags", "converts", "pullRequests"]
 
     package let kind, name, path: String
-    package var commit: VersionID
+    package var commit: GitID
 
-    package init(kind: String, name: String, path: String? = nil, commit: VersionID) {
+    package init(kind: String, name: String, path: String? = nil, commit: GitID) {
       (self.kind, self.name, self.commit) = (kind, name, commit)
       self.path = path ?? "refs/\(kind == "tags" ? kind : "heads")/\(name)"
     }
@@ -70,18 +72,24 @@ package final class Upstream: Sendable {
     var room = Self.maximumAnswerByteCount
     let path = "\(HubName.apiPath(of: name))/revision/\(RequestTarget.encode(revision))"
     guard !["", ".", ".."].contains(revision) else { throw UpstreamFailure.noRevision("has no such revision") }
-    guard let members = try json(at: address(of: path), name, revision, retry, &room).json.object,
-      let commit = members["sha"]?.string.flatMap({ VersionID(text: $0) })
-    else { throw UpstreamFailure.wrong("names no commit of \(HubName.id(of: name))") }
-    guard commit == VersionID(text: revision) ?? commit else {
-      throw UpstreamFailure.wrong("answers with the commit \(commit) for \(revision)")
+    let members = try json(at: address(of: path), name, revision, retry, &room).json.object
+    if let algorithm = members?["hashAlgorithm"]?.string, !["sha1", "sha256"].contains(algorithm) {
+      throw UpstreamFailure.unsupported(
+        "\(HubName.id(of: name)) has ids of the hashAlgorithm \(algorithm.prefix(20)), and mirrors know only sha1 and sha256"
+      )
     }
-    return Information(commit: commit, members: members)
+    guard let members, let id = members["sha"]?.string.flatMap({ GitID(text: $0) }) else {
+      throw UpstreamFailure.wrong("names no commit of \(HubName.id(of: name))")
+    }
+    guard GitID(text: revision) == nil || id.begins(with: revision) else {
+      throw UpstreamFailure.wrong("answers with the commit \(id) for \(revision)")
+    }
+    return Information(id: id, members: members)
   }
 
   /// Fetches the list of all files.
   package func snapshot(_ name: String, _ information: Information, _ retry: Retry) throws -> HubSnapshot {
-    let path = "\(HubName.apiPath(of: name))/tree/\(information.commit)?recursive=true"
+    let path = "\(HubName.apiPath(of: name))/tree/\(information.id)?recursive=true"
     var (next, room, files, pages) = (
       try Optional(address(of: path)), Self.maximumAnswerByteCount, [FileList.File](), Set<WebAddress>()
     )
@@ -91,7 +99,7 @@ package final class Upstream: Sendable {
       else {
         throw HubSnapshot.tooLong
       }
-      let (json, head) = try json(at: page, name, "\(information.commit)", retry, &room)
+      let (json, head) = try json(at: page, name, "\(information.id)", retry, &room)
       files += try HubSnapshot.files(in: json)
       next = try Self.nextPage(head).map { try curl.follow($0, from: head.address) }
     }
@@ -112,8 +120,8 @@ package final class Upstream: Sendable {
     guard let path else { return try snapshot(name, information, []) }
     var room = 1 << 20
     let answer = try json(
-      at: address(of: "\(HubName.apiPath(of: name))/paths-info/\(information.commit)"),
-      form: "paths=" + RequestTarget.encode(path), name, "\(information.commit)", .brief, &room)
+      at: address(of: "\(HubName.apiPath(of: name))/paths-info/\(information.id)"),
+      form: "paths=" + RequestTarget.encode(path), name, "\(information.id)", .brief, &room)
     let files = try HubSnapshot.files(in: answer.json).filter { $0.path.isExactly(path) }
     // Clients remember forever that a file is missing.
     guard !files.isEmpty || information.paths?.contains(path) == false else {
@@ -124,7 +132,7 @@ package final class Upstream: Sendable {
 
   private func snapshot(_ name: String, _ information: Information, _ files: [FileList.File]) throws -> HubSnapshot {
     try HubSnapshot(
-      name: name, source: "\(address)/\(HubName.path(of: name))", commit: information.commit,
+      name: name, source: "\(address)/\(HubName.path(of: name))", id: information.id,
       time: SystemClock.milliseconds(), information: information.members, files: files)
   }
 
@@ -137,7 +145,7 @@ package final class Upstream: Sendable {
     return try Ref.kinds.flatMap { kind in
       try (lists[kind]?.array ?? []).map { item in
         guard let name = item["name"]?.string,
-          let commit = item["targetCommit"]?.string.flatMap({ VersionID(text: $0) })
+          let commit = item["targetCommit"]?.string.flatMap({ GitID(text: $0) })
         else { throw flaw }
         return Ref(kind: kind, name: name, path: item["ref"]?.string, commit: commit)
       }
@@ -150,7 +158,8 @@ package final class Upstream: Sendable {
   package func download(
     _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, _ retry: Retry, _ write: Curl.Sink
   ) throws {
-    let path = "resolve/\(snapshot.commit)/\(RequestTarget.encode(file.path, keeping: "/"))"
+    if let obstacle = ContentCheck.obstacle(toChecking: file) { throw obstacle }
+    let path = "resolve/\(snapshot.id)/\(RequestTarget.encode(file.path, keeping: "/"))"
     let home = try address(of: "\(HubName.path(of: snapshot.name))/\(path)")
     // Resuming at the host of the file needs neither the hub nor its quota. After a failure, the two take turns.
     var (rest, span, source, failureCount) = (range, Int.max, home, 0)
@@ -246,7 +255,7 @@ package final class Upstream: Sendable {
   package func count(_ failure: UpstreamFailure) {
     let kind: String
     switch failure {
-    case .noModel, .noRevision: return
+    case .noModel, .noRevision, .unsupported: return
     case .unavailable: kind = "unavailable"
     case .limited: kind = "limited"
     case .gated, .misconfigured: kind = "refused"

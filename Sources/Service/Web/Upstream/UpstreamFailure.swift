@@ -1,6 +1,6 @@
 import HubProtocol
 
-/// Why the upstream does not give something. Each text goes on after its address.
+/// Why the upstream does not give something. Each text goes on after its address, except that of ``unsupported(_:)``.
 package enum UpstreamFailure: Error, Equatable {
   case noModel(String), noRevision(String), gated(String)
   /// It may pass.
@@ -11,6 +11,8 @@ package enum UpstreamFailure: Error, Equatable {
   case misconfigured(String)
   /// It has answered, but nothing of that can be used.
   case wrong(String)
+  /// It has answered correctly, with a kind of repository or file that cannot be mirrored.
+  case unsupported(String)
 
   package var isTemporary: Bool {
     switch self {
@@ -25,6 +27,7 @@ package enum UpstreamFailure: Error, Equatable {
   package func text(of hub: WebAddress) -> String {
     switch self {
     case .limited(let seconds): "the upstream \(hub) has had too many requests, and asks to wait \(seconds) s"
+    case .unsupported(let text): text
     case .noModel(let text), .noRevision(let text), .gated(let text), .unavailable(let text), .misconfigured(let text),
       .wrong(let text):
       "the upstream \(hub) \(text)"

@@ -59,7 +59,7 @@ extension UpstreamFailure {
   package func toolError(of hub: WebAddress) -> ToolError {
     switch self {
     case .noModel, .noRevision: ToolError(.negative, text(of: hub))
-    case .gated, .misconfigured: ToolError(.refused, text(of: hub))
+    case .gated, .misconfigured, .unsupported: ToolError(.refused, text(of: hub))
     case .unavailable, .limited:
       ToolError(.temporary, text(of: hub), hint: "the same command goes on with what has arrived")
     case .wrong: ToolError(.integrity, text(of: hub))

@@ -104,6 +104,11 @@ struct MirrorCommand: ParsableCommand {
         Messages.warning("leaving out \(counted(skipped.count, "file")): \(obstacle.text(of: hub.address))")
       }
       let wanted = chosen.filter { !kept.has($0.path) && !odd.contains($0) }
+      if let obstacle = wanted.lazy.compactMap(ContentCheck.obstacle).first {
+        throw ToolError(
+          .refused, obstacle.text(of: hub.address),
+          hint: "leave such files out with --exclude, or download the model with `hf` and publish that folder")
+      }
       do {
         if var version = head?.1, wanted.isEmpty {
           version.author = Publisher.user
@@ -179,7 +184,7 @@ struct MirrorCommand: ParsableCommand {
     }
     if options.json {
       try data.line([
-        "name": .string(name), "commit": .string("\(snapshot.commit)"), "id": .string("\(outcome.id)"),
+        "name": .string(name), "commit": .string("\(snapshot.id)"), "id": .string("\(outcome.id)"),
         "new": .bool(outcome.isNew),
         "files": .count(count), "upstreamFiles": .count(total), "fetched": .count(fetched),
       ])
@@ -187,7 +192,7 @@ struct MirrorCommand: ParsableCommand {
       Messages.note(
         "\(name)@\(snapshot.commit.short) has \(count) of \(counted(total, "file")), \(sizeText(outcome.version.byteCount)); fetched \(sizeText(fetched))"
       )
-      try data.line("\(snapshot.commit)")
+      try data.line("\(snapshot.id)")
     }
     try data.flush()
   }

@@ -25,7 +25,7 @@ package enum Mirror {
     name.hasPrefix(branchPrefix) ? VersionID(text: name.dropFirst(branchPrefix.count)) : nil
   }
 
-  package static func message(_ source: String, _ commit: VersionID, keeping count: Int, of total: Int) -> String {
+  package static func message(_ source: String, _ commit: GitID, keeping count: Int, of total: Int) -> String {
     count < total ? "Part of \(source) at \(commit): \(count) of \(total) files" : "Copy of \(source) at \(commit)"
   }
 
@@ -36,10 +36,17 @@ package enum Mirror {
       ? words[2] : nil
   }
 
-  package static func commit(of version: ModelVersion) -> VersionID? {
-    list(in: version) == nil
-      ? nil : version.message.split(separator: " ").dropFirst(4).first.flatMap { VersionID(text: $0.prefix(40)) }
+  /// The upstream's id of the commit that a version mirrors. If an earlier release made the version, the id has only
+  /// its first 40 digits.
+  package static func gitID(of version: ModelVersion) -> GitID? {
+    guard list(in: version) != nil, let word = version.message.split(separator: " ").dropFirst(4).first else {
+      return nil
+    }
+    return GitID(text: word.prefix(64)) ?? GitID(text: word.prefix(40))
   }
+
+  /// The ``GitID/key`` of the commit that a version mirrors.
+  package static func commit(of version: ModelVersion) -> VersionID? { gitID(of: version)?.key }
 
   /// A mirror's files can be published as an own model, so only ``VersionTable/isMirror(_:)`` tells for sure.
   package static func list(in version: ModelVersion) -> ModelVersion.File? {
@@ -65,6 +72,15 @@ extension VersionTable {
     try refs(of: name, beginning: Mirror.branchPrefix).compactMap { ref in
       Mirror.commit(ofBranch: ref.name).map { ($0, ref.id) }
     }
+  }
+
+  /// The version of the mirrored commit that more than 40 digits of its id name.
+  package func version(ofLongCommit digits: String, _ name: String) throws -> VersionID? {
+    guard let key = VersionID(text: digits.prefix(2 * VersionID.byteCount)),
+      let id = try ref(name, Mirror.branch(of: key))?.id, let known = try version(name, id).flatMap(Mirror.gitID(of:))
+    else { return nil }
+    let isCutShort = !known.isLong && GitID(text: digits) != nil
+    return isCutShort || known.begins(with: digits) ? id : nil
   }
 
   /// The address of a mirror at its upstream; nil for an own model.

@@ -19,7 +19,7 @@ struct Mirrored {
   func withWholeList(_ body: @escaping ListDownload.Listener) { listDownload?.notify(body) ?? body(snapshot) }
 
   func file(_ path: String) throws(HubError) -> FileList.File {
-    guard let file = snapshot[path] else { throw .noFile(path, in: snapshot.commit) }
+    guard let file = snapshot[path] else { throw .noFile(path, in: snapshot.id) }
     return file
   }
 }

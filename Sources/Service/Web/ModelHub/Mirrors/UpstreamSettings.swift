@@ -44,7 +44,7 @@ package struct UpstreamSettings: Sendable {
   func stillGives(_ name: String, _ mirrored: Mirrored?, _ commit: VersionID) throws -> Bool {
     struct Enough: Error {}
     do {
-      let information = try hub.information(name, "\(commit)", .never)
+      let information = try hub.information(name, "\(mirrored?.snapshot.id ?? GitID(commit))", .never)
       guard (try? check(name, isRestricted: information.isRestricted)) != nil else { return false }
       guard let mirrored, case let files = mirrored.kept?.version.files.compactMap({ mirrored.snapshot[$0.path] }),
         let largest = files?.max(by: { $0.byteCount < $1.byteCount })

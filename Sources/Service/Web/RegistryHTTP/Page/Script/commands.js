@@ -123,7 +123,8 @@ function ollamaCommand(name, version, revision, address) {
  */
 function driveCommand({ entry: { name }, version, revision }, { server, remark }) {
   const folder = name.slice(name.lastIndexOf('/') + 1).replace(/[^\w.-]+/g, '-').replace(/^[.-]+/, '') || 'model'
-  const source = shellWord('model:' + name + (version ? (version.upstream ? '@upstream/' : '@') + revision : ''))
+  const ref = version && version.upstream ? 'upstream/' + revision.slice(0, 40) : revision
+  const source = shellWord('model:' + name + (version ? '@' + ref : ''))
   const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
   const doubt = line && !version ? 'It needs a node that has the drive. ' : ''
   return { title: 'hc-drive', line, remark: doubt + (remark || '') }
