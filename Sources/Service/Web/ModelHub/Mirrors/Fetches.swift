@@ -91,7 +91,8 @@ final class Fetches: Sendable {
   }
 
   private func upstream(for file: FileList.File, in commit: Mirrored) throws -> UpstreamSettings {
-    guard let upstream = readerPool.settings.upstream,
+    // The download uses the name in the stored list, which any writer of the model can choose.
+    guard let upstream = readerPool.settings.upstream, commit.snapshot.name == commit.name,
       try readerPool.now({ try upstream.allows(commit.name, $0, access.permits()) })
     else {
       throw HubError(
