@@ -45,8 +45,6 @@ struct DownloadHandler {
         throw HubError(403, "\(path) is not served, since that path leaves its folder on Windows")
       }
       if case .unsupported(let text)? = ContentCheck.obstacle(toChecking: file) {
-        // Clients take the status for an outage, but print a warning.
-        request.warn(text)
         throw HubError(501, text)
       }
       var (waiting, read) = (Optional(commit), Read?.none)
