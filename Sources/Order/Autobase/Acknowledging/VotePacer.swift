@@ -88,7 +88,7 @@ package struct VotePacer {
   }
 
   private mutating func endRound(leavingValuesOpen areValuesOpen: Bool, now: UInt64) {
-    // A write that has arrived during the round has not waited for the round's signatures.
+    // A write that has arrived during the round has probably not waited for the round's signatures.
     if areValuesOpen { skippingEnd = 0 }
     arrivalCount = areValuesOpen ? nil : 0
     nextRoundTime = now < skippingEnd ? now : now + spacingMilliseconds

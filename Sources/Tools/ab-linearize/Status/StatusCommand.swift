@@ -87,10 +87,14 @@ struct StatusCommand: ParsableCommand {
     try store.read { try sources.base.open(store).status() }
   }
 
+  /// The node answers each request for votes with its whole status, so the command does not send one for every commit.
+  private static let requestInterval = Duration.milliseconds(100)
+
   /// Checks the status after every commit until nothing is missing.
   private func wait(_ store: Corestore, in directory: String, _ watcher: StoreWatcher) throws -> AutobaseStatus {
     let clock = ContinuousClock()
     let deadline = clock.now + .milliseconds(try Settings.timeoutMilliseconds(timeout))
+    var nextRequest = clock.now
     while true {
       let status = try look(store)
       let waits = missing(status)
@@ -102,7 +106,10 @@ struct StatusCommand: ParsableCommand {
           hints: waits.dropFirst().map { "and for \($0)" })
       }
       // The goal moves while others write, so one request for votes at the start would not be enough.
-      if waitIndexed { LiveStatus.requestVotes(directory: directory) }
+      if waitIndexed, clock.now >= nextRequest {
+        LiveStatus.requestVotes(directory: directory)
+        nextRequest = clock.now + Self.requestInterval
+      }
       _ = watcher.wait(timeoutMilliseconds: Int(min(rest.rounded(.up), 60_000)))
       try store.checkFiles()
     }
