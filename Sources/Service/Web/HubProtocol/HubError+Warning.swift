@@ -12,6 +12,7 @@ extension HubError {
     if status == 401 {
       return switch token {
       case .lapsed(let reason): reason
+      case .staleAddress: "this address has expired, or is from another node or from before a restart; try again"
       case .unknown: "this server does not know the token, which is mistyped or revoked" + Self.cacheRemark(for: route)
       case .missing: "this server needs a token, which clients take from HF_TOKEN" + Self.cacheRemark(for: route)
       }
@@ -33,6 +34,8 @@ extension HubError {
     case unknown
     /// The token has expired or is suspended.
     case lapsed(reason: String)
+    /// The request has a presigned address instead of a token.
+    case staleAddress
   }
 
   private static func cacheRemark(for route: HubRoute) -> String {

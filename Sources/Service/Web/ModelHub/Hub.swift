@@ -302,6 +302,8 @@ package final class Hub: Sendable {
         (token, response.body) = (.lapsed(reason: reason), HubError(401, reason).response().body)
       } else if refusal.text == Access.Denial.unknownToken, head.fields["Authorization"] != nil {
         token = .unknown
+      } else if (try? RequestTarget(head.target))?["pass"] != nil {
+        token = .staleAddress
       }
     }
     let segments = head.target.prefix { $0 != "?" }.split(separator: "/")

@@ -58,7 +58,9 @@ extension StoreReaderPool {
   func namingTrash(in error: any Error, _ routes: [HubRoute], for request: HubRequest) -> any Error {
     for case .model(let name, _) in routes {
       // The error for a missing revision quotes the trash of the model's former names.
-      if (error as? HubError)?.code == "RevisionNotFound", hasHiddenFormerName(name, for: request) {
+      if let absence = error as? HubError, absence.code == "RevisionNotFound", !absence.text.hasPrefix(name + "@"),
+        hasHiddenFormerName(name, for: request)
+      {
         return HubError.noRevision("\(name) has no such branch, tag or version")
       }
       guard let absence = error as? HubError, absence == .noModel(name), request.maySee(name),

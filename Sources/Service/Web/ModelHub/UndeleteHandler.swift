@@ -56,7 +56,7 @@ struct UndeleteHandler {
   private func plan(_ deletions: [TrashItem], as newName: String?, _ signed: SignedRegistry) throws -> Undeletion {
     do {
       return try Undeletion(of: deletions, as: newName, in: signed) {
-        try check(target: $0, isNew: $0 == newName, signed)
+        try check(target: $0, of: deletions[0].name, isNew: $0 == newName, signed)
       }
     } catch let obstacle as Undeletion.Obstacle {
       let text =
@@ -73,12 +73,15 @@ struct UndeleteHandler {
   }
 
   /// - Parameter isNew: whether the caller has chosen the name.
-  private func check(target: String, isNew: Bool, _ signed: SignedRegistry) throws {
+  private func check(target: String, of name: String, isNew: Bool, _ signed: SignedRegistry) throws {
+    guard request.maySee(target) else { throw Undeletion.Obstacle.noModel(name, deletedModel: nil) }
     guard request.mayWrite(target) else {
       throw HubError(
         403, "the model of these versions now has a name that this token may not write; toRepo names another model")
     }
-    guard try signed.entries.get(target) == nil else { return }
+    guard try signed.entries.get(target) == nil else {
+      return try isNew ? Publication.check(target, isMirror: false, in: signed.notes) : ()
+    }
     if isNew { try HubName.check(new: target) }
     // Clients ignore the case of names, so they could not tell the two models apart.
     if let other = try signed.notes.name(like: target, among: request.maySee), try signed.has(other), other != target {

@@ -74,7 +74,15 @@ package struct Undeletion {
     }
     // What a rule has taken was not deleted by mistake, and would come back with tags that keep it for good.
     if try [target, all[first].name].contains(where: signed.hasRule) { return [all[first]] }
-    return [all[first]] + all[(first + 1)...].prefix { !$0.isWholeModel }
+    var items = [all[first]]
+    var oldest = try signed.history(of: all[first].place).last
+    for item in all[(first + 1)...].prefix(while: { !$0.isWholeModel }) {
+      // Versions that were deleted before the model began are of an earlier model, which has since been renamed.
+      if let oldest, oldest.parent == nil, oldest.time > item.time { break }
+      items.append(item)
+      if let other = try signed.history(of: item.place).last, other.time < oldest?.time ?? .max { oldest = other }
+    }
+    return items
   }
 }
 

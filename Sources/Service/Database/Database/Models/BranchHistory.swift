@@ -2,6 +2,7 @@ import ByteCoding
 package import Definitions
 import Hyperbee
 package import Hypercore
+import IndexEncoder
 
 extension VersionTable {
   /// How many blocks before the creation of a branch are searched for its deletion. The view has no index of deletions.
@@ -9,25 +10,63 @@ extension VersionTable {
 
   /// The version that a branch named before its present one, from the earlier states of the view.
   ///
-  /// Clients of the hub cannot move a branch, so a deletion that is soon followed by a creation counts as a move.
+  /// * The commits of an upload in parts count as one, since the versions in between lack some of its files.
+  /// * Clients of the hub cannot move a branch, so a deletion that is soon followed by a creation counts as a move.
+  /// * The search follows the model through renamings and through the trash.
   ///
   /// - Returns: nil if the branch has named no other version, or if a compaction has given up that state.
   package func formerVersion(ofBranch branch: String, of name: String, cut: Cut) throws -> VersionID? {
-    let key = Self.key(name, .ref(branch))
-    guard let newest = try bee.get(key) else { return nil }
-    var sequence = newest.sequence
+    guard var (sequence, id) = try lastMove(of: branch, name) else { return nil }
+    var name = name
     while !cut.lacks(stateAt: sequence) {
-      if let older = try bee.at(sequence).get(key) {
-        guard let ref = older.value.flatMap({ Ref(branch, $0) }) else { return nil }
-        if ref.id != newest.value.flatMap({ Ref(branch, $0) })?.id { return ref.id }
-        sequence = older.sequence
-      } else {
-        let first = max(1, cut.start, sequence - min(sequence, Self.deletionLookBackCount))
-        let earlier = (min(first, sequence)..<sequence).reversed()
-        guard let deletion = try earlier.first(where: { try bee.get(sequence: $0).key == key }) else { return nil }
+      let before = VersionTable(bee.at(sequence))
+      if let older = try before.lastMove(of: branch, name) {
+        guard try older.id == id || before.isFurtherPart(id, after: older.id, name) else { return older.id }
+        (sequence, id) = older
+      } else if let formerName = try nameLeft(at: sequence, by: branch, id) {
+        name = formerName
+      } else if let deletion = try deletion(of: branch, name, before: sequence, cut) {
         sequence = deletion
+      } else {
+        return nil
       }
     }
     return nil
+  }
+
+  /// The block that has last written a branch, and the branch's version.
+  private func lastMove(of branch: String, _ name: String) throws -> (sequence: UInt64, id: VersionID)? {
+    guard let entry = try bee.get(Self.key(name, .ref(branch))), let ref = entry.value.flatMap({ Ref(branch, $0) })
+    else { return nil }
+    return (entry.sequence, ref.id)
+  }
+
+  /// Whether a move to the version `id` from this state is a commit that continues the upload of `parent`. A promotion
+  /// moves a branch to a version that is finished already.
+  private func isFurtherPart(_ id: VersionID, after parent: VersionID, _ name: String) throws -> Bool {
+    try standing(name, id)?.isFinished != true && outline(of: id, name).continues(outline(of: parent, name))
+  }
+
+  /// The former name of a model, if a block writes its branch under a new name. The next block then deletes the old note.
+  private func nameLeft(at sequence: UInt64, by branch: String, _ id: VersionID) throws -> String? {
+    guard sequence + 1 < bee.version, case let next = try bee.get(sequence: sequence + 1), next.value == nil,
+      next.key.starts(with: Self.range.gt ?? []), let (name, subject) = Self.subject(of: next.key),
+      subject == .ref(branch), try VersionTable(bee.at(sequence)).ref(name, branch)?.id == id
+    else { return nil }
+    return name
+  }
+
+  /// The block that has deleted a branch shortly before `end`; nil if the branch has instead left the name with its model.
+  private func deletion(of branch: String, _ name: String, before end: UInt64, _ cut: Cut) throws -> UInt64? {
+    let key = Self.key(name, .ref(branch))
+    let first = min(end, max(2, cut.state + 1, end - min(end, Self.deletionLookBackCount)))
+    guard let found = try (first..<end).reversed().first(where: { try bee.get(sequence: $0).key == key }) else {
+      return nil
+    }
+    let written = try bee.get(sequence: found - 1)
+    guard written.key.starts(with: Self.range.gt ?? []), Self.subject(of: written.key)?.subject == .ref(branch),
+      written.key != key, let id = written.value.flatMap({ Ref(branch, $0) })?.id
+    else { return found }
+    return try nameLeft(at: found - 1, by: branch, id) == nil ? found : nil
   }
 }
