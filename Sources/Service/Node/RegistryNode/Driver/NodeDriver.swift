@@ -244,6 +244,11 @@ public final class NodeDriver {
   /// Brings the base up to date after blocks of other writers were stored, or votes were requested.
   public func received(at now: UInt64) {
     guard hasStored || hasVoteRequest else { return }
+    // Each fresh read requests votes. While no value is open, there is no rest to end, and the read need not cost a step.
+    if !hasStored, let order, peers != nil, !node.base.hasOpenValues {
+      hasVoteRequest = false
+      return order.hearVoteRequests(count: cards.voteRequestCount, at: now)
+    }
     // Only blocks postpone a vote. If requests did, a command that keeps asking would keep the vote away.
     if hasStored { order?.voter.bump(at: now) }
     hasStored = false

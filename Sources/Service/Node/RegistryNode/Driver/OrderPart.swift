@@ -133,12 +133,16 @@ final class OrderPart {
       ? peerState.hints.filter { !hinted.hints.contains($0) } : peerState.hints
     if !hints.isEmpty { try node.base.hint(hints) }
     for (writer, message) in peerState.signatures { node.base.hear(signatures: message, from: writer) }
-    let isRequested = exchange(&voteRequestCount, with: peerState.voteRequestCount) != peerState.voteRequestCount
-    if isRequested { voter.hearRequest(at: now) }
+    hearVoteRequests(count: peerState.voteRequestCount, at: now)
     deferral = (node.base.intake.followed != nil, nil)
     limitIntake(at: now)
     try node.base.advance()
     if !hints.isEmpty { hinted = (Set(peerState.hints), peerState.announcementCount) }
+  }
+
+  /// - Parameter count: how many requests for votes the node has noted since its start.
+  func hearVoteRequests(count: UInt64, at now: UInt64) {
+    if exchange(&voteRequestCount, with: count) != count { voter.hearRequest(at: now) }
   }
 
   private func limitIntake(at now: UInt64) {
