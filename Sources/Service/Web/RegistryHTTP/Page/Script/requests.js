@@ -120,7 +120,7 @@ function tell(error) {
 async function checkLimit() {
   const sent = token
   if (sent === checkedToken) return isLimited
-  const reply = await fetch(root + '/api/whoami-v2', { headers: { Authorization: 'Bearer ' + sent } })
+  const reply = await ask('/api/whoami-v2')
   const isOfTeam = reply.ok && Boolean((await reply.json()).auth.accessToken.readPrefixes)
   if (sent !== token) return isLimited
   isLimited = isOfTeam
