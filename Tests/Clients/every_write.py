@@ -266,6 +266,8 @@ def model_cases():
                               shows("new", end="-to")),
         "hub makeTag": Case(create, new, hub("POST", "NAME/tag/main", lambda name: {"tag": "t"}), shows("new", "t")),
         "hub makeBranch": Case(create, new, hub("POST", "NAME/branch/t"), shows("new", "t")),
+        "hub rollBack": Case(create, new, hub("POST", "NAME/rollback/main"), shows("old")),
+        "hub undelete": Case(create, delete, hub("POST", "repos/undelete", repo), shows("old")),
         "hub deleteRef": Case(create, tag, hub("DELETE", "NAME/tag/t"), shows(None, "t")),
         "hub squash": Case(create, new, hub("POST", "NAME/super-squash/main"), has_one_commit),
         "hc-drive publish": Case(create, new, drive("publish", "old", "NAME"), shows("old")),
