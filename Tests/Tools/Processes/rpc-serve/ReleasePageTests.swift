@@ -122,14 +122,14 @@ struct ReleasePageTests {
 
   @Test func readerSeesBranchesButNoButtons() throws {
     try Browser.expect(
-      "\(web)/#entry=nlp/m", shows: [">Branches</h3>", "<bdi>production</bdi>"], without: ["Roll back", "Promote"])
+      "\(web)/#entry=nlp/m", shows: [">Branches</h3>", ">production</span>"], without: ["Roll back", "Promote"])
     try Browser.expect("\(web)/#entry=nlp/gone", shows: ["This model is in the trash."], without: ["Undelete"])
     let seen = try browse(
       "entry=nlp/m",
       """
       await enter('\(token(isLimited: false))'); await until(() => button('Promote'))
       location.hash = '#entry=vision/m'
-      await until(() => /vision.m/.test(text('#model-side')))
+      await until(() => text('#model-side').includes('vision/m'))
       seen.push(document.querySelectorAll('#branches button').length)
       """)
     #expect(seen == ["0"])

@@ -40,7 +40,7 @@ function branchPanel(model) {
     isWritable && make('button', { type: 'button', ariaLabel, onclick }, words)
   return make('section', { className: 'card', id: 'branches' }, make('h3', {}, 'Branches'),
     ...refs.branches.map(({ name, targetCommit }) => bar(
-      make('span', {}, make('span', { className: 'chip branch' }, foreign(name)), ' ', commitLink(targetCommit)),
+      make('span', {}, make('span', { className: 'chip branch', dir: 'auto' }, name), ' ', commitLink(targetCommit)),
       button('Roll back…', `Roll back ${name} of ${model.entry.name}`, () => askToRollBack(model, name).catch(tell)))),
     // The label names the version, so that the panel is drawn again, with a new button, for another version.
     !isAbsent && button('Promote this version…', `Promote ${abridged(version.id)} of ${model.entry.name}`,
