@@ -21,7 +21,7 @@ WORKDIR /unpacked
 RUN tar --strip-components=1 -xf /packages/*.tar.gz && ./install.sh /installed
 
 FROM ${BASE_IMAGE}
-# curl is the health check, and brings libcurl and libcrypto, which the tools load when they need them.
+# curl is the health check, and brings libcurl, libssl and libcrypto, which the tools load when they need them.
 # The group gets no name, so that secrets may be open to it: see docs/reference/access.md.
 # A new volume gets the owner of the folder on which it is mounted.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/* \

@@ -166,7 +166,7 @@ let package = Package(
       "Network/HTTP",
       [
         "ByteCoding", "Pipelines", "Transport", deque, nioCore, nioPosix,
-        .product(name: "NIOHTTP1", package: "swift-nio"),
+        .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
         logging,
       ]),
 

@@ -19,7 +19,9 @@ extension RPCServe: ToolHelp {
       "Cluster": "--cluster --cluster-secret --peer --advertise --dht --dht-port --share",
       "Model files": "--keep --trash --http-uploads",
       "Backups and history": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
-      "HTTP": "--http-read --http-tokens --http-url --http-origin --http-connections --http-group --http-mode",
+      "HTTPS": "--https --tls-certificate --tls-key",
+      "HTTP and HTTPS":
+        "--http-read --http-tokens --http-url --http-origin --http-app-origin --http-connections --http-group --http-mode",
       "Mirroring another hub":
         "--upstream --upstream-allow --upstream-token --upstream-refresh --upstream-keep --upstream-redirect",
       "Shell commands as methods": "--exec --exec-lines --jobs --key-file",

@@ -128,7 +128,8 @@ struct RPCServe: ToolCommand {
     }
     if keyFile != nil {
       let ofStore = [
-        "--calls-only", "--http", "--peer", "--drives", "--share", "--name", "--advertise", "--store", "--backup",
+        "--calls-only", "--http", "--https", "--peer", "--drives", "--share", "--name", "--advertise", "--store",
+        "--backup",
         "--keep-history", "--cluster",
       ]
       if let option = ofStore.first(where: given.contains) {
@@ -146,7 +147,8 @@ struct RPCServe: ToolCommand {
   private var given: [String] {
     node.given + [voting.changed].compactMap(\.self)
       + [
-        ("--calls-only", callsOnly), ("--http", http.listen != nil), ("--peer", !peers.isEmpty),
+        ("--calls-only", callsOnly), ("--http", http.listen != nil), ("--https", http.secure.listen != nil),
+        ("--peer", !peers.isEmpty),
         ("--store", location.isNamed), ("--dht", dht.isOnCommandLine), ("--dht-port", udp.port != nil),
         ("--listen", listen.contains { $0.address == .dht }),
       ].filter(\.1).map(\.0)
@@ -159,7 +161,7 @@ struct RPCServe: ToolCommand {
     if !leavesAccessToGrants { try requireNamedWriters(nodes) }
     if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
     try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
-    let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
+    let upstream = try fetching.settings(hasHub: http.isServed && node.sharesDrives)
     let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
     let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
     if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : warnOfMissingUnits(reporter) }
@@ -208,7 +210,7 @@ struct RPCServe: ToolCommand {
       daemon.sideServer = { loop in
         try HTTPListener(host, extra: service) { book.counts ?? [:] }
           .listen(
-            at: web.address, access: web.access, hub: hub, settings: limits, reporter, on: loop,
+            at: web.endpoints, access: web.access, hub: hub, settings: limits, reporter, on: loop,
             widen: web.permissions.apply)
       }
     }
@@ -233,7 +235,7 @@ struct RPCServe: ToolCommand {
     if let port = udp.port, try dht.serverNodes().isChosen { try trial.bind(udpPort: port) }
     // A node without --listen takes another port if the default port is in use.
     let own = clusterAddresses ?? (usesStandardAddress ? [] : addresses)
-    try trial.listen(at: own + [http.listen?.address].compactMap(\.self))
+    try trial.listen(at: own + http.addresses)
   }
 
   /// A stage leaves that address to the stage for peers.

@@ -8,6 +8,8 @@ public struct HTTPRequest: Sendable {
   public var body: [UInt8]
   /// Whether it came as HTTP/1.0.
   package var isOld = false
+  /// Whether this server has decrypted it. What a proxy has done does not count.
+  package var isEncrypted = false
 
   public init(_ method: String, _ target: String, _ fields: HTTPFields = [:], body: [UInt8] = []) {
     self.method = method

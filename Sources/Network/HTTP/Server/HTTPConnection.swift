@@ -41,11 +41,12 @@ final class HTTPConnection: ChannelInboundHandler {
 
   let probe = ClientProbe()
   let gate = ReadGate()
+  let tls: TLSHandler?
 
   /// How long a used connection stays open without a slot. The Python client reuses one for five seconds.
   private static let surplusIdleMilliseconds: Int64 = 6_000
 
-  init(_ server: HTTPServer.State) { self.server = server }
+  init(_ server: HTTPServer.State, tls: TLSHandler?) { (self.server, self.tls) = (server, tls) }
 
   /// Since when its client has been owed nothing. A new connection has a moment for its first request.
   private var idleTime: NIODeadline? {
@@ -95,8 +96,9 @@ final class HTTPConnection: ChannelInboundHandler {
   private func begin(_ head: HTTPRequestHead) {
     phase = .receiving(head)
     setAlarm()
+    if tls?.isPlain == true { return refuse(.unencrypted) }
     let checked: RequestHead
-    do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
+    do { checked = try RequestHead(head, isEncrypted: tls != nil, settings) } catch { return refuse(error) }
     self.head = checked.request
     if checked.isLast { closesAfterAnswer = true }
     // A transfer waits for a client that has not read its last answer, whereas cached responses would pile up.
@@ -223,6 +225,10 @@ final class HTTPConnection: ChannelInboundHandler {
   private func writeHead(_ response: HTTPResponse, to request: HTTPRequestHead, length: Int?, isExact: Bool = false) {
     if server.isDraining { closesAfterAnswer = true }
     var headers = HTTPHeaders(response.fields.all.map { ($0.name, $0.value) })
+    for field in head.flatMap({ server.transferService?.commonFields(for: $0) })?.all ?? []
+    where !headers.contains(name: field.name) {
+      headers.add(name: field.name, value: field.value)
+    }
     headers.add(name: "Date", value: HTTPDate.now())
     let isOld = request.version == .http1_0
     if let length {
@@ -266,6 +272,10 @@ final class HTTPConnection: ChannelInboundHandler {
   ///
   /// - Parameter body: called when the system has taken all of it.
   private func flush(_ part: HTTPServerResponsePart, then body: @escaping () -> Void = {}) {
+    flush(then: body) { context?.writeAndFlush(wrapOutboundOut(part), promise: $0) }
+  }
+
+  private func flush(then body: @escaping () -> Void, write: (_ sent: EventLoopPromise<Void>) -> Void) {
     guard let context else { return }
     if unsentCount == 0 { sentTime = .now() }
     unsentCount += 1
@@ -275,7 +285,7 @@ final class HTTPConnection: ChannelInboundHandler {
       sentTime = .now()
       if case .success = result { body() }
     }
-    context.writeAndFlush(wrapOutboundOut(part), promise: sent)
+    write(sent)
     setAlarm()
   }
 
@@ -318,16 +328,23 @@ final class HTTPConnection: ChannelInboundHandler {
   {
     guard let head = prepareAnswer(of: transfer) else { return reply(-1) }
     writeHead(response, to: head, length: length, isExact: true)
-    flush(.body(.byteBuffer(ByteBuffer()))) { [self] in reply(channel.flatMap { SocketState($0) }?.duplicate() ?? -1) }
+    flush(.body(.byteBuffer(ByteBuffer()))) { [self] in
+      tls?.isLent = true
+      reply(channel.flatMap { SocketState($0) }?.duplicate() ?? -1)
+    }
   }
 
+  /// Sends bytes that a transfer would have written to the socket, which are thus encrypted already.
+  ///
   /// - Parameter body: called when the system has taken the bytes.
-  func send(_ bytes: [UInt8], then body: @escaping () -> Void) {
-    flush(.body(.byteBuffer(ByteBuffer(bytes: bytes))), then: body)
+  func send(_ bytes: ByteBuffer, then body: @escaping () -> Void) {
+    guard let tls else { return flush(.body(.byteBuffer(bytes)), then: body) }
+    flush(then: body) { tls.send(bytes, promise: $0) }
   }
 
   func endAnswer(_ transfer: HTTPTransfer) {
     guard prepareAnswer(of: transfer) != nil else { return }
+    tls?.isLent = false
     send([], 0)
     gate.open()
   }

@@ -4,15 +4,27 @@ import NIOHTTP1
 import NIOPosix
 public import Transport
 
-/// Accepts HTTP connections on an address.
+/// Accepts HTTP connections.
 public final class HTTPServer: Sendable {
+  /// An address at which a server listens. The endpoints of a server share its limits.
+  package struct Endpoint: Sendable {
+    package var address: TransportAddress
+    /// Nil for HTTP without encryption.
+    package let certificate: CertificateFiles?
+
+    package init(_ address: TransportAddress, certificate: CertificateFiles? = nil) {
+      (self.address, self.certificate) = (address, certificate)
+    }
+  }
+
   /// The address, with the port that the system chose.
   public let address: TransportAddress
+  /// With the ports that the system chose. The first has ``address``.
+  package let endpoints: [Endpoint]
   private let state: State
 
-  private init(_ state: State, _ address: TransportAddress) {
-    self.state = state
-    self.address = address
+  private init(_ state: State, _ endpoints: [Endpoint]) {
+    (self.state, self.endpoints, address) = (state, endpoints, endpoints[0].address)
   }
 
   /// Starts to listen.
@@ -26,10 +38,23 @@ public final class HTTPServer: Sendable {
     on loop: TransportLoop, address: TransportAddress, service: any HTTPService,
     settings: HTTPServerSettings = HTTPServerSettings(), logger: Logger = Logger(label: "http")
   ) async throws(TransportError) -> HTTPServer {
+    try await start(on: loop, endpoints: [Endpoint(address)], service: service, settings: settings, logger: logger)
+  }
+
+  /// The same for one or more endpoints. If an endpoint cannot be used, the others are closed again.
+  package static func start(
+    on loop: TransportLoop, endpoints: [Endpoint], service: any HTTPService, settings: HTTPServerSettings,
+    logger: Logger
+  ) async throws(TransportError) -> HTTPServer {
     let state = State(eventLoop: loop.group.next(), service: service, settings: settings, logger: logger)
-    do { return HTTPServer(state, try await state.bind(address)) } catch {
-      throw .listenFailed(address, reason: TransportError.text(of: error))
+    var endpoints = endpoints
+    for index in endpoints.indices {
+      do { endpoints[index].address = try await state.bind(endpoints[index]) } catch {
+        await HTTPServer(state, endpoints).drain(timeoutMilliseconds: 0)
+        throw .listenFailed(endpoints[index].address, reason: TransportError.text(of: error))
+      }
     }
+    return HTTPServer(state, endpoints)
   }
 
   /// Ends the streams and transfers of some requests. On the event loop.
@@ -57,7 +82,7 @@ extension HTTPServer {
     let transferService: (any HTTPTransferService)?
     let settings: HTTPServerSettings
     private let logger: Logger
-    private var socket: ListeningSocket?
+    private var sockets: [ListeningSocket] = []
     private(set) var connections: [ObjectIdentifier: HTTPConnection] = [:]
     let threads: TransferThreads
     let slots: ConnectionSlots
@@ -76,20 +101,20 @@ extension HTTPServer {
 
     private static let backlog: Int32 = 4_096
 
-    /// Listens on the address and returns it with the port in use.
-    func bind(_ address: TransportAddress) async throws -> TransportAddress {
+    /// Listens at an endpoint, and returns its address with the port in use.
+    func bind(_ endpoint: Endpoint) async throws -> TransportAddress {
       let socket = try await ListeningSocket(
-        address, on: eventLoop, backlog: Self.backlog, allowsHalfClosure: true, logger: logger
-      ) { [self] in try accept($0, at: address) }
-      try await eventLoop.submit { [self] in self.socket = socket }.get()
+        endpoint.address, on: eventLoop, backlog: Self.backlog, allowsHalfClosure: true, logger: logger
+      ) { [self] in try accept($0, at: endpoint) }
+      try await eventLoop.submit { [self] in sockets.append(socket) }.get()
       return socket.address
     }
 
-    private func accept(_ channel: any Channel, at address: TransportAddress) throws {
+    private func accept(_ channel: any Channel, at endpoint: Endpoint) throws {
       guard !isDraining else { return channel.close(promise: nil) }
       if connections.count - settings.surplusCount >= settings.connectionCount {
         guard let idle = HTTPConnection.longestIdle(of: connections.values) else {
-          logger.notice("HTTP connection refused: too many", metadata: ["address": "\(address)"])
+          logger.notice("HTTP connection refused: too many", metadata: ["address": "\(endpoint.address)"])
           return channel.close(promise: nil)
         }
         idle.close()
@@ -105,8 +130,9 @@ extension HTTPServer {
       let pipeline = channel.pipeline.syncOperations
       try pipeline.configureHTTPServerPipeline(
         withErrorHandling: false, withEncoderConfiguration: encoding, withDecoderLimitConfiguration: limits)
-      let connection = HTTPConnection(self)
+      let connection = HTTPConnection(self, tls: try endpoint.certificate.map { try TLSHandler($0.identity) })
       try pipeline.addHandler(connection.probe, position: .first)
+      if let tls = connection.tls { try pipeline.addHandler(tls, position: .first) }
       try pipeline.addHandler(connection.gate, position: .first)
       connections[ObjectIdentifier(connection)] = connection
       _ = slots.take(for: connection)
@@ -134,9 +160,10 @@ extension HTTPServer {
 
     func drain(_ timeoutMilliseconds: Int64, _ done: EventLoopPromise<Void>) {
       isDraining = true
-      socket?.file?.remove()
-      socket?.channel.close(promise: nil)
-      socket = nil
+      for socket in exchange(&sockets, with: []) {
+        socket.file?.remove()
+        socket.channel.close(promise: nil)
+      }
       guard !connections.isEmpty else { return done.succeed() }
       drained = done
       slots.refuseWaiting()

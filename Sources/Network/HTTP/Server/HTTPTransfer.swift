@@ -8,10 +8,13 @@ package protocol HTTPTransferService: HTTPService {
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)?
   /// The response that the thread would give to a request without a body, if that is known.
   func cachedResponse(to head: HTTPRequest) -> CachedResponse?
+  /// The fields that any response to a request gets unless it has them, also a refusal of the server itself.
+  func commonFields(for head: HTTPRequest) -> HTTPFields
 }
 
 extension HTTPTransferService {
   package func cachedResponse(to head: HTTPRequest) -> CachedResponse? { nil }
+  package func commonFields(for head: HTTPRequest) -> HTTPFields { [:] }
 }
 
 /// A whole response of a transfer.
@@ -53,6 +56,8 @@ package final class HTTPTransfer: @unchecked Sendable {
   private static let waitingByteCount = 512 << 10
   /// How long a download keeps its thread while others wait, and how long it waits for its client while none do.
   private static let (turn, patience) = (TimeAmount.milliseconds(10), TimeAmount.milliseconds(1_000))
+  /// How much is encrypted at a time. A paused download holds that much.
+  private static let sealedByteCount = 64 << 10
 
   /// Has no body.
   package let request: HTTPRequest
@@ -62,13 +67,14 @@ package final class HTTPTransfer: @unchecked Sendable {
   private var output = Output.open
   private var mustAskForBody: Bool
   private let connection: HTTPConnection
+  private let session: TLSSession?
   private let loop: any EventLoop
   private let threads: TransferThreads
   private var turnTime = NIODeadline.now()
   /// Only threads touch this, since it may wait when it is released.
   private var work: ((HTTPTransfer) -> Void)?
   /// Of a pause: the connection sends them, and so finds out when the client takes more.
-  private var lastBytes: [UInt8] = []
+  private var lastBytes = ByteBuffer()
   /// Belongs to the event loop.
   private var isPaused = false
 
@@ -81,6 +87,7 @@ package final class HTTPTransfer: @unchecked Sendable {
   init(_ head: RequestHead, _ connection: HTTPConnection, _ server: HTTPServer.State) {
     (request, byteCount, mustAskForBody) = (head.request, head.bodyByteCount, head.waitsForContinue)
     (self.connection, loop, threads) = (connection, server.eventLoop, server.threads)
+    session = connection.tls?.session
   }
 
   /// - Parameter onEnd: gives it a thread of its own, and is called when that ends.
@@ -198,30 +205,52 @@ package final class HTTPTransfer: @unchecked Sendable {
     guard case .sending(let socket, let rest) = output, bytes.count <= rest, !input.change({ $0.isGone }) else {
       throw Gone()
     }
-    var (unsent, sentTime) = (bytes, NIODeadline.now())
-    func pause(sending count: Int) -> Pause {
-      lastBytes = Array(unsent.prefix(count))
-      let sentCount = bytes.count - unsent.count + lastBytes.count
+    var unsent = bytes
+    func pause(sending last: ByteBuffer) -> Pause {
+      lastBytes = last
+      let sentCount = bytes.count - unsent.count
       output = .sending(socket: socket, rest: rest - UInt64(sentCount))
       return Pause(sentCount: sentCount)
     }
     while !unsent.isEmpty {
-      let count = unsent.withUnsafeBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
-      guard count < 0 else {
-        (unsent, sentTime) = (unsent.dropFirst(count), .now())
-        continue
+      if let session {
+        // A text cannot be encrypted twice, so all of it counts as sent, and a pause keeps the rest of its records.
+        guard var records = try? unsent.prefix(Self.sealedByteCount).withUnsafeBytes(session.seal) else { throw Gone() }
+        unsent = unsent.dropFirst(Self.sealedByteCount)
+        try records.readWithUnsafeReadableBytes { try push($0, to: socket) }
+        if records.readableBytes > 0 { throw pause(sending: records) }
+      } else {
+        unsent = unsent.dropFirst(try unsent.withUnsafeBytes { try push($0, to: socket) })
+        if let next = unsent.popFirst() { throw pause(sending: ByteBuffer(integer: next)) }
       }
-      guard [EAGAIN, EINTR].contains(errno) else { throw Gone() }
-      if threads.isCrowded || sentTime + Self.patience < .now() { throw pause(sending: 1) }
-      var item = pollfd(fd: socket, events: Int16(POLLOUT), revents: 0)
-      poll(&item, 1, 20)
     }
-    if !bytes.isEmpty, bytes.count < rest, turnTime + Self.turn < .now(), threads.isCrowded { throw pause(sending: 0) }
+    if !bytes.isEmpty, bytes.count < rest, turnTime + Self.turn < .now(), threads.isCrowded {
+      throw pause(sending: ByteBuffer())
+    }
     output = .sending(socket: socket, rest: rest - UInt64(bytes.count))
     guard bytes.count == rest else { return }
     close(socket)
     output = .done
     loop.execute { [self] in connection.endAnswer(self) }
+  }
+
+  /// Writes to the socket until all is written, or the client is too slow for a thread to wait for it.
+  ///
+  /// - Returns: the number of bytes that the system has taken.
+  private func push(_ bytes: UnsafeRawBufferPointer, to socket: Int32) throws(Gone) -> Int {
+    var (sentCount, sentTime) = (0, NIODeadline.now())
+    while let start = bytes.baseAddress, sentCount < bytes.count {
+      let count = send(socket, start + sentCount, bytes.count - sentCount, Int32(MSG_NOSIGNAL))
+      guard count < 0 else {
+        (sentCount, sentTime) = (sentCount + count, .now())
+        continue
+      }
+      guard [EAGAIN, EINTR].contains(errno) else { throw Gone() }
+      if threads.isCrowded || sentTime + Self.patience < .now() { break }
+      var item = pollfd(fd: socket, events: Int16(POLLOUT), revents: 0)
+      poll(&item, 1, 20)
+    }
+    return sentCount
   }
 }
 

@@ -24,6 +24,8 @@ struct RequestFault: Error {
 
   static let busy = Self(.unavailable, "BUSY", "other requests must be answered first; try again")
 
+  static let unencrypted = malformed("this port speaks HTTPS, so its address begins with https://, not with http://")
+
   static func malformed(_ reason: String) -> Self { Self(.badRequest, "BAD_REQUEST", reason) }
 
   static func headTooLarge(_ settings: HTTPServerSettings) -> Self {

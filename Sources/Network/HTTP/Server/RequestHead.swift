@@ -11,7 +11,7 @@ struct RequestHead {
   /// Whether the client waits to be asked for its body (RFC 9110 §10.1.1).
   let waitsForContinue: Bool
 
-  init(_ head: HTTPRequestHead, _ settings: HTTPServerSettings) throws(RequestFault) {
+  init(_ head: HTTPRequestHead, isEncrypted: Bool, _ settings: HTTPServerSettings) throws(RequestFault) {
     var fields = HTTPFields(head.headers.map { (name: $0.name, value: HTTPFields.trimmed($0.value[...])) })
     try Self.checkSize(head.uri, fields, settings)
     let isOld = head.version == .http1_0
@@ -39,7 +39,7 @@ struct RequestHead {
     isLast = !head.isKeepAlive || head.method == .CONNECT || fields["Upgrade"] != nil
     waitsForContinue = !isOld && bodyByteCount != 0 && items("Expect").contains("100-continue")
     var request = HTTPRequest(head.method.rawValue, head.uri, fields)
-    request.isOld = isOld
+    (request.isOld, request.isEncrypted) = (isOld, isEncrypted)
     self.request = request
   }
 

@@ -18,7 +18,8 @@ package import Transport
 package final class NodeServer: @unchecked Sendable {
   /// A server of another protocol on the same event loop.
   package struct AuxiliaryServer: Sendable {
-    let address: String
+    /// As users type them.
+    let addresses: [String]
     /// Closes the connections that have lost their permissions. ``MaintenanceTimer`` calls it.
     let review: @Sendable () -> Void
     /// Finishes the work that needs a running node, before the shutdown begins.
@@ -26,10 +27,10 @@ package final class NodeServer: @unchecked Sendable {
     let drain: @Sendable (_ timeoutMilliseconds: Int64) async -> Void
 
     package init(
-      address: String, review: @escaping @Sendable () -> Void, finish: @escaping @Sendable () -> Void,
+      addresses: [String], review: @escaping @Sendable () -> Void, finish: @escaping @Sendable () -> Void,
       drain: @escaping @Sendable (Int64) async -> Void
     ) {
-      (self.address, self.review, self.finish, self.drain) = (address, review, finish, drain)
+      (self.addresses, self.review, self.finish, self.drain) = (addresses, review, finish, drain)
     }
   }
 
@@ -238,14 +239,14 @@ package final class NodeServer: @unchecked Sendable {
       loop.execute { [self, side, standard = standardAddress] in
         maintenance = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
         host.monitor?.start()
-        if let url = side?.address, url.hasPrefix("http") { host.driver.http = url }
+        host.driver.http = side?.addresses.first { $0.hasPrefix("http:") }
         guard looksForLocalPeer else { return }
         localDiscovery = LocalPeerDiscovery(
           at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.foundNoPeers)
       }
     }
     // Before the node's own addresses: scripts take the last line for the newest address of the node.
-    if let side { reporter.listening(http: side.address) }
+    for address in side?.addresses ?? [] { reporter.listening(http: address) }
     for address in addresses { reporter.listening(address, key: keyPair.publicKey) }
     guard let dht = loop.dht else { return }
     dht.watchReach { [reporter] in reporter.reachable($0) }

@@ -80,7 +80,7 @@ package final class Hub: Sendable {
 
   /// The hub admits limited tokens, since each of its routes asks ``HubRequest/maySee(_:)``.
   private func caller(of head: HTTPRequest, needing need: RegistryRights.Need) throws(Access.Denial) -> Access.Caller? {
-    try access.caller(of: head, needing: need, admitsLimited: true)
+    try access.caller(of: head, needing: need, isForHub: true)
   }
 
   private func cacheKey(_ head: HTTPRequest, _ caller: Access.Caller?) -> ResponseCache.Key {

@@ -14,6 +14,7 @@ import Transport
 final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   private let router: Router
   private let access: Access
+  private let pages: ApplicationPages
   private let hub: Hub
   private let host: NodeHost
   private let loop: TransportLoop
@@ -21,10 +22,14 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   private let renderer: GraphRenderer
   private let extra: (any HTTPMethods)?
   private let queryThreads = QueryThreadPool()
+  /// The state of the permissions for which the requests in progress were last reviewed.
+  private var reviewedChangeCount = 0
+  weak var server: HTTPServer?
 
   init(_ host: NodeHost, router: Router, access: Access, hub: Hub, extra: (any HTTPMethods)?, on loop: TransportLoop) {
     self.router = router
     self.access = access
+    pages = ApplicationPages(access)
     self.hub = hub
     self.extra = extra
     self.host = host
@@ -51,9 +56,20 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     loop.assertOnThread()
     // Each request comes here first, so its token is judged by the present grants.
     host.followGrants()
+    review()
     router.note(head)
     return hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
   }
+
+  /// After a change of the permissions, ends the transfers and feeds that have lost theirs. That also happens before each new
+  /// request begins, since a later review would end a request that is just about to be told why it is refused.
+  func review() {
+    loop.assertOnThread()
+    let count = host.rights.changeCount
+    if exchange(&reviewedChangeCount, with: count) != count { server?.end { !hub.isStillAuthorized($0) } }
+  }
+
+  func commonFields(for head: HTTPRequest) -> HTTPFields { pages.fields(for: head) }
 
   func cachedResponse(to head: HTTPRequest) -> CachedResponse? {
     loop.assertOnThread()

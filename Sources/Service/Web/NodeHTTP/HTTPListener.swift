@@ -36,8 +36,9 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
   }
 
   /// The address as users type it into a browser or `curl`.
-  private static func text(_ address: TransportAddress) -> String {
-    if case .unix = address { "\(address)" } else { "http://\(address)" }
+  private static func text(_ endpoint: HTTPServer.Endpoint) -> String {
+    if case .unix = endpoint.address { return "\(endpoint.address)" }
+    return (endpoint.certificate == nil ? "http://" : "https://") + "\(endpoint.address)"
   }
 
   /// Starts to answer requests. Call it after the node has started. It blocks on `loop`, so call it from another
@@ -45,7 +46,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
   ///
   /// - Parameter widen: sets the permissions of the Unix socket at a path, and returns the reason if that fails.
   package func listen(
-    at address: TransportAddress, access: Access, hub: Hub, settings: HTTPServerSettings, _ reporter: Reporter,
+    at endpoints: [HTTPServer.Endpoint], access: Access, hub: Hub, settings: HTTPServerSettings, _ reporter: Reporter,
     on loop: TransportLoop,
     widen: (String) -> String? = { _ in nil }
   ) throws(TransportError) -> NodeServer.AuxiliaryServer {
@@ -63,18 +64,32 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
       do throws(TransportError) {
         return .success(
           try await HTTPServer.start(
-            on: loop, address: address, service: handler, settings: settings, logger: reporter.logger))
+            on: loop, endpoints: endpoints, service: handler, settings: settings, logger: reporter.logger))
       } catch {
         return .failure(error)
       }
     }.get()
-    if case .tcp(_, let port) = server.address { access.listens(at: UInt16(clamping: port)) }
-    if case .unix(let path) = address, let reason = widen(path) {
+    loop.execute { handler.server = server }
+    for endpoint in server.endpoints {
+      var problem: String?
+      if let files = endpoint.certificate {
+        do {
+          let watch = try CertificateWatch(files, url: Self.text(endpoint), reporter)
+          loop.execute { [host] in host.driver.https = { watch.status } }
+        } catch {
+          problem = "\(error)"
+        }
+      } else if case .tcp(_, let port) = endpoint.address {
+        access.listens(at: UInt16(clamping: port))
+      } else if case .unix(let path) = endpoint.address {
+        problem = widen(path)
+      }
+      guard let problem else { continue }
       waiting { await server.drain(timeoutMilliseconds: 0) }
-      throw .listenFailed(address, reason: reason)
+      throw .listenFailed(endpoint.address, reason: problem)
     }
-    return NodeServer.AuxiliaryServer(address: Self.text(server.address)) {
-      server.end { !hub.isStillAuthorized($0) }
+    return NodeServer.AuxiliaryServer(addresses: server.endpoints.map(Self.text)) {
+      handler.review()
     } finish: {
       hub.finish(within: TimeScale.scaled(10_000))
     } drain: {

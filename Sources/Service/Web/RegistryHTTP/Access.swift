@@ -17,7 +17,8 @@ import Synchronization
 ///
 /// * by a request from its own origin: browsers name that in `Origin` and `Sec-Fetch-Site`;
 /// * by letting its own name lead to this machine (DNS rebinding): without a token, `Host` must therefore be a name that
-///   always means this machine. A server with a public address also takes the name in that, and IP addresses.
+///   always means this machine. A server with a public address also takes the name in that, and IP addresses. Over HTTPS,
+///   the browser itself refuses a server whose certificate lacks the page's name.
 public struct Access: Sendable {
   package typealias Caller = PermissionTable.Bearer
 
@@ -37,6 +38,10 @@ public struct Access: Sendable {
   package var isPrivate: @Sendable () -> Bool = { false }
   /// The pages that may read models.
   package var allowedOrigins: [Origin] = []
+  /// The pages that may use the database with a token; see ``ApplicationPages``.
+  package var applicationOrigins: [Origin] = []
+  /// Whether a server that is open is so for clients over HTTPS, too. They never count as programs of this machine.
+  package var isOpenOverHTTPS = false
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
@@ -55,22 +60,27 @@ public struct Access: Sendable {
 
   /// The right of a request, which includes the one that it needs.
   func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
-    try checkOrigin(request)
+    try checkPage(of: request)
     return try admit(caller(of: request), of: request, needing: need)?.grant.right ?? .read
   }
 
   /// For the clients of a hub. They send their user's token for another server unasked, so that one counts as none.
   ///
-  /// - Parameter admitsLimited: true only for code that asks `Grant.maySee` before it shows anything of a model.
+  /// - Parameter isForHub: admits limited tokens, and the pages of ``allowedOrigins`` in place of those of applications.
+  ///   True only for code that asks `Grant.maySee` before it shows anything of a model.
   package func caller(
-    of request: HTTPRequest, needing need: RegistryRights.Need, admitsLimited: Bool = false
+    of request: HTTPRequest, needing need: RegistryRights.Need, isForHub: Bool = false
   ) throws(Denial) -> Caller? {
     var isUnknown = false
     do throws(Refusal) {
-      if need != .read || allowedOrigin(of: request) == nil { try checkOrigin(request) }
+      if !isForHub {
+        try checkPage(of: request)
+      } else if need != .read || allowedOrigin(of: request) == nil {
+        try checkOrigin(request)
+      }
       var caller: Caller?
       do { caller = try self.caller(of: request) } catch { isUnknown = true }
-      return try admit(caller, of: request, needing: need, admitsLimited: admitsLimited)
+      return try admit(caller, of: request, needing: need, admitsLimited: isForHub)
     } catch {
       throw Denial(
         status: error.status, text: isUnknown && error.status == .unauthorized ? Denial.unknownToken : error.text)
@@ -80,6 +90,14 @@ public struct Access: Sendable {
   /// The origin of a request, if it is one of ``allowedOrigins``.
   package func allowedOrigin(of request: HTTPRequest) -> String? {
     request.fields["Origin"].flatMap { Origin($0).map(allowedOrigins.contains) == true ? $0 : nil }
+  }
+
+  /// The origin of a request from the page of an application. The server's own pages keep their rights, even if they are named.
+  func applicationOrigin(of request: HTTPRequest) -> String? {
+    guard !applicationOrigins.isEmpty, let text = request.fields["Origin"], let origin = Origin(text),
+      applicationOrigins.contains(origin), (try? checkOrigin(request)) == nil
+    else { return nil }
+    return text
   }
 
   /// The line of the audit log for a request that is refused before the node hears of it; nil for one that only reads.
@@ -103,6 +121,11 @@ public struct Access: Sendable {
   /// has TLS, only a request that has clearly not come through the proxy gets one without.
   package func base(of request: HTTPRequest) -> String {
     let host = request.fields["Host"]
+    if request.isEncrypted {
+      // The client has checked the certificate for the name that it has used, and may not know another name.
+      if let host, !host.isEmpty { return "https://" + host + (address?.path ?? "") }
+      return address.flatMap { $0.origin.isSecure ? $0.text : nil } ?? "https://localhost"
+    }
     let hasTLS = request.fields["X-Forwarded-Proto"]?.lowercased().hasPrefix("https") == true
     let asked = (hasTLS ? "https://" : "http://") + (host ?? "localhost")
     guard let address else { return asked }
@@ -114,7 +137,7 @@ public struct Access: Sendable {
     let isOwn = place.port == port.number.load(ordering: .relaxed)
     if hasTLS { return isOwn ? address.text : asked + address.path }
     let isTunnel = place.isLocal && ![80, 443, address.origin.port].contains(place.port)
-    // No client of a hub speaks HTTP/1.0, but a bare `proxy_pass` of nginx does.
+    // No client of a hub speaks HTTP/1.0, but a bare `proxy_pass` of nginx before 1.29.7 does.
     let isProxied =
       ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"]
       .contains { request.fields[$0] != nil } || ownPath(request.target) != request.target || request.isOld
@@ -146,8 +169,10 @@ public struct Access: Sendable {
       }
       return caller
     }
-    guard isOpen else { throw unauthorized(lapse(of: request) ?? "this needs a token: Authorization: Bearer TOKEN") }
-    if checksHost, let host = request.fields["Host"] { try check(host) }
+    guard isOpen, isOpenOverHTTPS || !request.isEncrypted else {
+      throw unauthorized(lapse(of: request) ?? Self.needsToken)
+    }
+    if checksHost, !request.isEncrypted, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
       throw unauthorized(
         lapse(of: request) ?? "this needs a token with the permission \(name): Authorization: Bearer TOKEN")
@@ -204,10 +229,21 @@ public struct Access: Sendable {
 
   private static let remedy = "; rpc-serve --http-url names the address of a proxy"
 
+  private static let needsToken = "this needs a token: Authorization: Bearer TOKEN"
+
+  /// Refuses the pages of other origins, except those of an application that send a token themselves. A browser may add
+  /// the credentials of `Basic` to the request of any page, as it does with cookies.
+  private func checkPage(of request: HTTPRequest) throws(Refusal) {
+    guard applicationOrigin(of: request) != nil else { return try checkOrigin(request) }
+    guard request.fields["Authorization"]?.lowercased().hasPrefix("bearer ") == true,
+      try caller(of: request) != nil
+    else { throw unauthorized(Self.needsToken) }
+  }
+
   private func checkOrigin(_ request: HTTPRequest) throws(Refusal) {
     let (host, text) = (request.fields["Host"], "pages of other origins may not use this server")
     for value in request.fields.values("Origin") {
-      guard let origin = Origin(value),
+      guard let origin = Origin(value), origin.isSecure || !request.isEncrypted,
         origin == address?.origin || origin == host.flatMap({ Origin(authority: $0, isSecure: origin.isSecure) })
       else { throw Refusal(.forbidden, "FOREIGN_ORIGIN", text + Self.remedy) }
     }

@@ -110,6 +110,11 @@ enum Metrics {
     metrics.add(
       "grant_expiry_time_seconds", "When the next grant of a name expires, or when its last one has.",
       status.grantExpiries.map { ([("name", $0.name)], $0.time / 1_000) })
+    if let https = status.live?.https {
+      metrics.add("tls_certificate_expiry_time_seconds", "When the certificate in use expires.", https.expiry / 1_000)
+      metrics.add(
+        "tls_certificate_current", "Whether the certificate in use is the one in the files.", https.isCurrent ? 1 : 0)
+    }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }
 }

@@ -123,7 +123,10 @@ public struct Router: Sendable {
   private func route(_ request: HTTPRequest) throws -> Step {
     // `OPTIONS *` asks about the server as a whole.
     if request.method == "OPTIONS", request.target == "*" { return .answer(Self.allow(["GET", "HEAD", "OPTIONS"])) }
+    let pages = ApplicationPages(access)
+    if let answer = pages.preflight(request) { return .answer(answer) }
     let (resource, target) = try find(request)
+    try pages.check(request, for: resource)
     if request.method == "OPTIONS" { return .answer(Self.allow(resource.methods)) }
     // The page itself tells nothing about the database.
     if case .page = resource { return .answer(Page.response(to: request)) }

@@ -49,6 +49,7 @@ extension HealthSummary {
     case .unprotected: return knowsProtections ? "this node has lost a protection" : "the protections are not known"
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
+    case .certificate: return "the certificate needs attention"
     case .wrongDatabase: return "callers expect another database"
     // These reasons are no problems. Naming them makes the compiler ask for the phrase of a new reason.
     case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,

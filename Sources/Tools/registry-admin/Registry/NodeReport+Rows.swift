@@ -41,6 +41,10 @@ extension NodeReport {
       rows.add("advertised as", SafeText.line(advertised.joined(separator: ", ")))
     }
     if let http { rows.add("http", SafeText.line(http)) }
+    if let https = status.live?.https {
+      rows.add("https", SafeText.line(https.url))
+      rows.add("certificate", "valid until \(https.expiryText)")
+    }
     rows.add("local key", keys.local.map { options.text($0) } ?? "none", as: .detail)
     rows.add("autobase key", options.text(keys.base), as: .detail)
     rows.add("database view key", options.text(keys.view), as: .detail)

@@ -153,6 +153,7 @@ struct NodeReport {
     object["private"] = .bool(status.isPrivate)
     object["listening"] = status.live == nil ? .null : .array(listening.map { .string($0) })
     object["http"] = http.map { .string($0) } ?? .null
+    object["https"] = status.live?.https?.json ?? .null
     object["addresses"] = status.live.map { .array($0.addresses.map { .string($0) }) } ?? .null
     object["candidates"] = .array(
       status.candidates.map { ["key": .string(options.text($0.key)), "name": text(nodes.name, $0.key)] })

@@ -23,7 +23,8 @@ struct BackgroundNode {
     let (log, live) = (NodeLog(directory: directory), LiveStatus.ask(directory: directory).status)
     (self.process, logPath) = (process, log.isOutput(of: process) ? log.path : nil)
     (isReady, clusterWait) = (live != nil, live == nil ? "its log says for what" : nil)
-    addresses = (live?.listening ?? []).map { "\(serverKey)@\($0)" } + [live?.http].compactMap(\.self)
+    addresses =
+      (live?.listening ?? []).map { "\(serverKey)@\($0)" } + [live?.http, live?.https?.url].compactMap(\.self)
   }
 
   /// Returns when the node serves, or waits for its cluster, or the time is over.

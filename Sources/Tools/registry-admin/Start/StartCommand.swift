@@ -158,12 +158,13 @@ struct StartCommand: ParsableCommand {
   private func report(_ outcome: String, _ role: NodeRole?, _ node: BackgroundNode, in directory: String) throws {
     let output = Output.standard()
     let web = node.addresses.first { $0.hasPrefix("http:") || $0.hasPrefix("unix:") }
-    let servers = node.addresses.filter { $0 != web }
+    let secure = node.addresses.first { $0.hasPrefix("https:") }
+    let servers = node.addresses.filter { $0 != web && $0 != secure }
     guard !options.json else {
       return try output.line([
         "outcome": .string(outcome), "storage": .string(directory), "processID": .integer(Int64(node.process)),
         "servers": .array(servers.map { .string($0) }), "http": web.map { .string($0) } ?? .null,
-        "log": node.logPath.map { .string($0) } ?? .null,
+        "https": secure.map { .string($0) } ?? .null, "log": node.logPath.map { .string($0) } ?? .null,
       ])
     }
     var table = Table()
@@ -177,6 +178,7 @@ struct StartCommand: ParsableCommand {
     }
     for server in servers { table.add("server", server) }
     if let web { table.add("http", web) }
+    if let secure { table.add("https", secure) }
     if let path = node.logPath { table.add("log", path) }
     try table.write(to: output)
   }

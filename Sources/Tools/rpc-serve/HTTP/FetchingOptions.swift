@@ -48,7 +48,9 @@ struct FetchingOptions: ParsableArguments {
 
   /// Nil without `--upstream`.
   func settings(hasHub: Bool) throws -> UpstreamSettings? {
-    guard hasHub || upstream.address == nil else { throw ValidationError("--upstream needs --http and --drives") }
+    guard hasHub || upstream.address == nil else {
+      throw ValidationError("--upstream needs --drives, and --http or --https")
+    }
     return try upstream.open().map {
       UpstreamSettings(
         $0, patterns: patterns,

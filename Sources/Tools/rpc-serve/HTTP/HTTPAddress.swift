@@ -14,3 +14,16 @@ struct HTTPAddress: ExpressibleByArgument {
     self.address = address
   }
 }
+
+/// Where the HTTPS server listens: like ``HTTPAddress``, but with `https://`, and never a Unix socket.
+struct HTTPSAddress: ExpressibleByArgument {
+  let address: TransportAddress
+
+  init?(argument: String) {
+    let text = argument.hasPrefix("https://") ? "http://" + argument.dropFirst(8) : argument
+    guard !argument.hasPrefix("http://"), let address = HTTPAddress(argument: text)?.address, case .tcp = address else {
+      return nil
+    }
+    self.address = address
+  }
+}

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HTTP
 import RegistryHTTP
 import RegistryNode
 import ToolKit
@@ -7,7 +8,7 @@ import TransportToolKit
 
 /// Where the HTTP server listens, and for whom.
 struct HTTPSetup {
-  var address: TransportAddress
+  var endpoints: [HTTPServer.Endpoint]
   var access: Access
   var permissions: SocketPermissions
 }
@@ -25,6 +26,8 @@ struct HTTPOptions: ParsableArguments {
     help: ArgumentHelp("Serve the web UI and the HTTP API on HOST:PORT.", valueName: "address"))
   var listen: HTTPAddress?
 
+  @OptionGroup var secure: HTTPSOptions
+
   @Option(
     name: .customLong("http-tokens"),
     help: ArgumentHelp("The file with the tokens of HTTP clients.", valueName: "file"),
@@ -40,7 +43,7 @@ struct HTTPOptions: ParsableArguments {
 
   @Option(
     name: .customLong("http-url"),
-    help: ArgumentHelp("The public URL of this server behind a proxy: https://HOST/PATH/.", valueName: "url"))
+    help: ArgumentHelp("The URL under which clients know this server: https://HOST/PATH/.", valueName: "url"))
   var url: String?
 
   @Option(
@@ -59,6 +62,12 @@ struct HTTPOptions: ParsableArguments {
   var origins: [String] = []
 
   @Option(
+    name: .customLong("http-app-origin"),
+    help: ArgumentHelp(
+      "Let web pages from https://HOST read and write records with a token (CORS); repeatable.", valueName: "url"))
+  var applicationOrigins: [String] = []
+
+  @Option(
     name: .customLong("http-group"),
     help: ArgumentHelp("Let this group use the Unix socket of --http.", valueName: "group"))
   var group: SocketPermissions.Group?
@@ -74,45 +83,53 @@ struct HTTPOptions: ParsableArguments {
     let others = [
       ("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil),
       ("--http-uploads", uploadSize != nil), ("--http-connections", connectionCount != nil),
-      ("--http-origin", !origins.isEmpty),
+      ("--http-origin", !origins.isEmpty), ("--http-app-origin", !applicationOrigins.isEmpty),
     ]
     for (name, isGiven) in ofSocket where isGiven && !isUnix { throw ValidationError("\(name) needs --http unix:PATH") }
-    for (name, isGiven) in others where isGiven && listen == nil { throw ValidationError("\(name) needs --http") }
+    for (name, isGiven) in others where isGiven && !isServed {
+      throw ValidationError("\(name) needs --http or --https")
+    }
     if let connectionCount, !(1...1_000_000).contains(connectionCount) {
       throw ValidationError("--http-connections takes 1 to 1000000")
     }
-    if let text = origins.first(where: { Origin(typed: $0) == nil }) {
+    for (name, texts) in [("--http-origin", origins), ("--http-app-origin", applicationOrigins)] {
+      guard let text = texts.first(where: { Origin(typed: $0) == nil }) else { continue }
       throw ValidationError(
-        "--http-origin takes the scheme, host and port of a page, as in https://app.example.org, not \(text)")
+        "\(name) takes the scheme, host and port of a page, as in https://app.example.org, not \(text)")
     }
     if let group, group.number == nil { throw ValidationError("this machine has no group \(group.name)") }
   }
+
+  var addresses: [TransportAddress] { [listen?.address, secure.listen?.address].compactMap(\.self) }
+  var isServed: Bool { !addresses.isEmpty }
 
   var uploadByteCount: UInt64 { uploadSize.map { UInt64($0.bytes) } ?? 500 << 30 }
 
   private var isUnix: Bool { if case .unix? = listen?.address { true } else { false } }
 
-  /// Checks that the options and the settings fit together, without opening the file of tokens.
+  /// Checks that the options and the settings fit together, and that the certificate is usable, without opening the file of tokens.
   ///
   /// - Parameter hasRights: whether tokens may come from a permissions file or from grants.
   func check(hasRights: @autoclosure () -> Bool) throws {
-    if let listen { _ = try access(at: listen.address, hasRights) }
+    if isServed { _ = try (access(hasRights), secure.endpoint()) }
   }
 
-  /// Nil without `--http`.
+  /// Nil without `--http` and `--https`.
   func setup(_ rights: Rights, hasRights: @autoclosure () -> Bool) throws -> HTTPSetup? {
-    guard let address = listen?.address else { return nil }
-    try address.checkPlace()
-    var access = try access(at: address, hasRights)
+    guard isServed else { return nil }
+    for address in addresses { try address.checkPlace() }
+    var access = try access(hasRights)
     (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
     access.allowedOrigins = origins.compactMap(Origin.init(typed:))
+    access.applicationOrigins = applicationOrigins.compactMap(Origin.init(typed:))
     return HTTPSetup(
-      address: address, access: access,
+      endpoints: [listen.map { HTTPServer.Endpoint($0.address) }, try secure.endpoint()].compactMap(\.self),
+      access: access,
       permissions: SocketPermissions(group: group, mode: mode))
   }
 
-  /// Other machines need a token even to read, unless the operator says otherwise.
-  private func access(at address: TransportAddress, _ hasRights: () -> Bool) throws -> Access {
+  /// Other machines need a token even to read, unless the operator says otherwise. So do all clients over HTTPS.
+  private func access(_ hasRights: () -> Bool) throws -> Access {
     let settings = try Settings()
     let url = self.url ?? settings.value(.httpURL)
     var publicAddress: PublicAddress?
@@ -123,21 +140,26 @@ struct HTTPOptions: ParsableArguments {
       }
     }
     let chosen = try chosenReaders(settings)
-    let reached = url ?? (address.isLocal ? nil : "\(address)")
-    let needsToken = chosen.map { $0 == .token } ?? (reached != nil)
-    if needsToken, tokenFile == nil, !hasRights() {
-      let cause = reached.map { "other machines can reach \($0)" } ?? "the server needs a token for reading"
+    let exposed = listen.flatMap { $0.address.isLocal ? nil : $0.address }
+    let reached = url ?? exposed.map { "\($0)" }
+    let needsToken = chosen.map { $0 == .token } ?? (reached != nil || listen == nil)
+    if needsToken || chosen == nil && secure.listen != nil, tokenFile == nil, !hasRights() {
+      let cause =
+        reached.map { "other machines can reach \($0)" }
+        ?? (chosen == nil ? "clients over HTTPS need a token" : "the server needs a token for reading")
       throw ToolError(
         .usage, "\(cause), but no option names the tokens of those who may use it",
         hints: [
           RPCServe.grantHint,
           "--http-tokens FILE names a file of tokens, which `registry-admin make-token FILE NAME` writes",
           "--http-read anyone lets all who can reach the server read",
-        ] + (address.isLocal ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
+        ] + (exposed == nil ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
     }
     // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
     let checksHost = !isUnix && (chosen == nil || publicAddress != nil)
-    return Access(isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
+    var access = Access(isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
+    access.isOpenOverHTTPS = chosen == .anyone
+    return access
   }
 
   private func chosenReaders(_ settings: Settings) throws -> Readers? {

@@ -3,6 +3,6 @@ extension Row {
   static let all: [Row] =
     machine + logs + growth + proofs + bees + databases + bases + orders + graphs + causal + classicViews + streams
     + applyPrograms + archives
-    + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + mirror + smallFiles
+    + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + https + mirror + smallFiles
     + nodes + queries + processes + backups + aged
 }

@@ -163,6 +163,7 @@ public struct LiveStatus: Sendable {
   package var listening: [String] = []
   /// The URL at which the node answers HTTP, unless that is a Unix socket.
   package var http: String?
+  package var https: HTTPSStatus?
   /// The addresses that the node advertises to other members. `dht` is its `--dht`, or empty.
   package var addresses: [String] = []
   package var dht = ""

@@ -30,6 +30,7 @@ extension NodeStatus {
       if let text = live.joining { object["joining"] = .string(text) }
       object["listening"] = .array(live.listening.map { .string($0) })
       if let url = live.http { object["http"] = .string(url) }
+      object["https"] = live.https?.json
       object["addresses"] = .array(live.addresses.map { .string($0) })
       object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
       object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
@@ -92,6 +93,7 @@ extension LiveStatus {
     (standstill, clock) = (json["standstill"]?.unsigned, json["clock"]?.unsigned)
     (programProblem, joining) = (json["programProblem"]?.string, json["joining"]?.string)
     (listening, http) = (list("listening") { $0.string } ?? [], json["http"]?.string)
+    https = HTTPSStatus(json["https"])
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
     (backup, compaction) = (json["backup"].map { JobStatus($0) }, json["compaction"].map { JobStatus($0) })

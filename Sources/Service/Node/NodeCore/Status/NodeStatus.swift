@@ -86,6 +86,7 @@ public struct NodeStatus: Sendable {
     // A node with `--backup` reports its own job, which knows the cause.
     let backup = if let job = live?.backup { job.wait(.backup) } else { clusterBackup?.wait }
     waits += [backup, live?.compaction?.wait(.compaction)].compactMap(\.self)
+    waits += [live?.https?.wait(at: now)].compactMap(\.self)
     waits += try doubtWaits(node, name) + (live?.secretWaits ?? [])
     memberProblems = MemberLiveness(self).problems(name).map(\.asSentence)
   }

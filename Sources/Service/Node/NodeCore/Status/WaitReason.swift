@@ -30,6 +30,7 @@ extension NodeStatus {
     case auditLog = "audit-log"
     case permissionsFile = "permissions-file"
     case wrongDatabase = "wrong-database"
+    case certificate
 
     /// What a reason means for the operator and for callers.
     package enum Severity: Comparable, Sendable {
@@ -50,7 +51,8 @@ extension NodeStatus {
         .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
         .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
-        .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase:
+        .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase,
+        .certificate:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed, .clusterSecret:

@@ -43,7 +43,7 @@ package final class NodeHost: @unchecked Sendable {
   let registryKey: Fixed32
   let relay: StoreSocket?
   let tools: StoreSocket
-  let rights: Rights
+  package let rights: Rights
   var peers: PeerKeeper?
   var monitor: ClusterMonitor?
   let reporter: Reporter

@@ -17,20 +17,19 @@ final class MaintenanceTimer: @unchecked Sendable {
   private let keeper: PeerKeeper
   private var own: OwnAddresses
   private let hasDHT: Bool
-  private let onPermissionChange: () -> Void
+  private let review: () -> Void
   private var alarm: Alarm?
   private var slowTime: UInt64 = 0
-  private var changeCount: Int
   private var backups = BackupRelay()
   private var removals: RemovalWatch
 
-  /// - Parameter onPermissionChange: called when somebody may have lost a permission.
+  /// - Parameter review: closes the connections of another server that have lost their permissions.
   init(
     _ host: NodeHost, _ keeper: PeerKeeper, _ own: OwnAddresses, on loop: TransportLoop,
-    onPermissionChange: @escaping () -> Void
+    review: @escaping () -> Void
   ) {
-    (self.host, self.keeper, self.own, self.onPermissionChange) = (host, keeper, own, onPermissionChange)
-    (hasDHT, changeCount, removals) = (loop.dht != nil, host.rights.changeCount, RemovalWatch(host))
+    (self.host, self.keeper, self.own, self.review) = (host, keeper, own, review)
+    (hasDHT, removals) = (loop.dht != nil, RemovalWatch(host))
     alarm = Alarm(on: loop) { [weak self] in self?.tick(at: $0) }
     self.own.inCluster = host.monitor?.advertised
     host.monitor?.onAdvertise = { [weak self] in self?.advertise($0) }
@@ -49,7 +48,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     alarm?.set(now + Self.intervalMilliseconds)
     host.followGrants()
     host.gate.review()
-    if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
+    review()
     host.conflicts?.follow(host.node)
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)

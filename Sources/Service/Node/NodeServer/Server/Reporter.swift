@@ -55,9 +55,10 @@ package final class Reporter: Sendable {
       .hint("to connect to another node, give --peer KEY@ADDRESS as that node prints it, or give both the same --dht"))
   }
 
-  /// Reports the address of the HTTP server.
+  /// Reports an address of the HTTP server.
   func listening(http text: String) {
-    say("listening \(text)", ["event": "http", "address": .string(text)], isBare: true)
+    let event = text.hasPrefix("https:") ? "https" : "http"
+    say("listening \(text)", ["event": .string(event), "address": .string(text)], isBare: true)
   }
 
   /// Reports whether others can find the server by its key alone.

@@ -45,6 +45,7 @@ extension NodeDriver {
     func status() throws -> NodeStatus {
       var live = live
       if let http { live?.http = http }
+      live?.https = https() ?? notes?.read(.calls)?.https
       // The `peers` stage refreshes the view only on request.
       if notes != nil { noteView(at: now) }
       if order == nil { node.base.intake.limits = notes?.read(.order)?.demand?.limits ?? [:] }

@@ -64,6 +64,8 @@ public final class NodeDriver {
   package var listening: [String] = []
   /// See ``LiveStatus/http``.
   package var http: String?
+  /// Gives ``LiveStatus/https`` in the process that serves it.
+  package var https: () -> HTTPSStatus? = { nil }
   package var dht = ""
   /// What `--cluster` adds to the status: ``LiveStatus/joining``, and the addresses that lead to other clusters.
   package var clusterWaits: (joining: String?, foreign: [NodeWait]) = (nil, [])
@@ -480,7 +482,7 @@ public final class NodeDriver {
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
-      mine.voteRequestCount = voteRequestCount
+      (mine.voteRequestCount, mine.https) = (voteRequestCount, https())
       mine.hasLongWork = order != nil && hasLongWork
       mine.demand =
         own ?? ReplicationDemand(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })

@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import JSON
 
 /// What a stage tells the others: the state that the parts of one process share in memory.
 struct StageNote: Equatable {
@@ -26,6 +27,8 @@ struct StageNote: Equatable {
   var lastStepTime: UInt64 = 0
   /// From the `calls` and `order` stages: changes when the `peers` stage is to request votes.
   var voteRequestCount: UInt64 = 0
+  /// From the `calls` stage.
+  var https: HTTPSStatus?
 }
 
 extension StageNote: CompactCodable {
@@ -68,6 +71,7 @@ extension StageNote: CompactCodable {
     }
     writer.uint(voteRequestCount)
     writer.uint(peerState.voteRequestCount)
+    writer.string(https?.json.text() ?? "")
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -106,5 +110,6 @@ extension StageNote: CompactCodable {
     // The note of an earlier release ends here.
     voteRequestCount = (try? reader.uint()) ?? 0
     peerState.voteRequestCount = (try? reader.uint()) ?? 0
+    if let text = try? reader.string(), !text.isEmpty { https = HTTPSStatus(try? JSON(parsing: text)) }
   }
 }

@@ -33,7 +33,7 @@ package struct OptionList: Equatable {
     /// Whether the option is the default that `run` spells out for the server.
     package var isDefault: Bool { name == "--sync" && value == "full" }
     /// Whether the option says where others find the node.
-    var isOwnAddress: Bool { ["--listen", "--http", "--advertise"].contains(name) && value != "none" }
+    var isOwnAddress: Bool { ["--listen", "--http", "--https", "--advertise"].contains(name) && value != "none" }
   }
 
   package private(set) var options: [Option] = []
@@ -47,7 +47,7 @@ package struct OptionList: Equatable {
   ]
   private static let ofFiles: Set = [
     "--rights", "--write-log", "--backup", "--http-tokens", "--upstream-token", "--cluster-secret", "--schema",
-    "--join-file",
+    "--join-file", "--tls-certificate", "--tls-key",
   ]
 
   package init() {}
@@ -92,6 +92,8 @@ package struct OptionList: Equatable {
 
   package func has(_ name: String) -> Bool { options.contains { $0.name == name } }
 
+  var servesHTTP: Bool { has("--http") || has("--https") }
+
   package subscript(name: String) -> Self { filter { $0.name == name } }
 
   /// The names for which the two lists have other options.
@@ -113,7 +115,7 @@ package struct OptionList: Equatable {
     var list = self
     for setting in Self.settings {
       let name = "--" + setting.rawValue
-      let applies = stage?.takes(name) != false && (setting == .dht || has("--http"))
+      let applies = stage?.takes(name) != false && (setting == .dht || servesHTTP)
       if applies, !has(name), let value = try value(setting), !value.isEmpty { list.append(name, value) }
     }
     return list
@@ -135,7 +137,7 @@ package struct OptionList: Equatable {
       let isKept = value == "-" || name == "--backup" && (try? BackupFolder.parse(value)) == nil
       return isKept ? value : absolute(path: value)
     }
-    if ["--listen", "--http", "--peer", "--advertise"].contains(name) {
+    if ["--listen", "--http", "--https", "--peer", "--advertise"].contains(name) {
       let start = value.hasPrefix("unix:") ? value.startIndex : value.firstIndex(of: "@").map(value.index(after:))
       guard let start else { return value.withHost }
       guard value[start...].hasPrefix("unix:") else { return value[..<start] + String(value[start...]).withHost }

@@ -52,7 +52,7 @@ package enum Protection: String, CaseIterable {
   /// Whether a node with these options lacks the protection, and has a use for it.
   func isMissing(in options: OptionList) -> Bool {
     switch self {
-    case .tokens, .tokenForReading: options.has("--http") && !holds(in: options)
+    case .tokens, .tokenForReading: options.servesHTTP && !holds(in: options)
     case .backupOfSecrets: options.has("--backup") && !holds(in: options)
     // Whoever names a shorter time means it.
     case .trash: !options.has(rawValue)
@@ -65,7 +65,8 @@ package enum Protection: String, CaseIterable {
     let address = text.flatMap {
       TransportAddress($0.hasPrefix("http://") ? String($0.dropFirst(7).prefix { $0 != "/" }) : $0)
     }
-    return !options.has("--http-read") && (options.has("--http-url") || address?.isLocal == false)
+    let isOnlyHTTPS = text == nil && options.has("--https")
+    return !options.has("--http-read") && (options.has("--http-url") || address?.isLocal == false || isOnlyHTTPS)
   }
 
   /// The protections to expect of a node from now on, given that a process of it runs with these options.
