@@ -21,7 +21,7 @@ package final class CertificateFiles: Sendable {
     }
   }
 
-  /// What ``reload()`` has found.
+  /// What ``reload(at:)`` has found.
   package enum Change {
     case renewed
     case refused(Failure)
@@ -34,11 +34,14 @@ package final class CertificateFiles: Sendable {
 
   private struct State {
     var identity: TLSIdentity
-    /// What the last look has found, and why that is not in use.
+    /// What the last look has found in the files, and the identity that it gives.
     var seen: Result<Contents, Failure>
+    var offered: Result<TLSIdentity, Failure>
+    /// Why the offered identity is not in use, and how many looks in a row have found such a reason.
     var failure: Failure?
-    /// How many looks in a row have found a failure.
     var failureCount = 0
+
+    var reportedFailure: Failure? { failureCount >= CertificateFiles.patience ? failure : nil }
   }
 
   private static let maximumByteCount = 1 << 20
@@ -52,29 +55,42 @@ package final class CertificateFiles: Sendable {
   package init(certificatePath: String, keyPath: String) throws(Failure) {
     (self.certificatePath, self.keyPath) = (certificatePath, keyPath)
     let contents = try Self.read(certificatePath, keyPath).get()
-    state = Mutex(State(identity: try Self.identity(contents, certificatePath, keyPath), seen: .success(contents)))
+    let identity = try Self.identity(contents, certificatePath, keyPath)
+    state = Mutex(State(identity: identity, seen: .success(contents), offered: .success(identity)))
   }
 
   /// The identity for new connections.
   package var identity: TLSIdentity { state.withLock { $0.identity } }
 
   /// Why the present files are not in use, if they are not.
-  package var failure: Failure? { state.withLock { $0.failureCount >= Self.patience ? $0.failure : nil } }
+  package var failure: Failure? { state.withLock { $0.reportedFailure } }
 
-  /// Looks at the files, and uses them if they have changed and are a pair. Call it regularly, from one thread that may wait.
-  package func reload() -> Change? {
-    let (found, reported) = (Self.read(certificatePath, keyPath), failure)
-    if state.withLock({ exchange(&$0.seen, with: found) }) != found {
-      do throws(Failure) {
-        let identity = try Self.identity(found.get(), certificatePath, keyPath)
-        state.withLock { ($0.identity, $0.failure, $0.failureCount) = (identity, nil, 0) }
-        return .renewed
-      } catch {
-        state.withLock { $0.failure = error }
-      }
+  /// Looks at the files, and uses them if they have changed and are usable. Call it regularly, from one thread that may wait.
+  ///
+  /// - Parameter now: in milliseconds since 1970.
+  package func reload(at now: UInt64) -> Change? {
+    let found = Self.read(certificatePath, keyPath)
+    var next = state.withLock { $0 }
+    if found != next.seen {
+      next.seen = found
+      next.offered = Result { () throws(Failure) in try Self.identity(found.get(), certificatePath, keyPath) }
     }
-    state.withLock { if $0.failure != nil { $0.failureCount += 1 } }
-    return failure.flatMap { $0 == reported ? nil : .refused($0) }
+    let reported = next.reportedFailure
+    defer { state.withLock { $0 = next } }
+    do throws(Failure) {
+      let offered = try next.offered.get()
+      // A certificate that is not valid yet is offered again by each look, and so takes effect when its time comes.
+      if next.identity.validity.contains(now), !offered.validity.contains(now) {
+        let flaw = now < offered.validity.lowerBound ? "is not valid yet" : "has expired"
+        throw .unusable("the certificate in \(certificatePath) \(flaw)")
+      }
+      (next.failure, next.failureCount) = (nil, 0)
+      return exchange(&next.identity, with: offered) === offered ? nil : .renewed
+    } catch {
+      next.failure = error
+      next.failureCount += 1
+      return next.reportedFailure == reported ? nil : .refused(error)
+    }
   }
 
   private static func identity(_ contents: Contents, _ chain: String, _ key: String) throws(Failure) -> TLSIdentity {

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -29,6 +30,7 @@ final class TLSHandler: ChannelDuplexHandler {
   private var context: ChannelHandlerContext?
   private var unread = ByteBuffer()
   private var owesRead = false
+  private var hasReplied = false
   private var input = (hasEnded: false, isEndReported: false)
   /// What was written since the last flush, so that the head and the body of an answer share a record.
   private var unsealed = ByteBuffer()
@@ -61,6 +63,8 @@ final class TLSHandler: ChannelDuplexHandler {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     guard event as? ChannelEvent == .inputClosed else { return context.fireUserInboundEventTriggered(event) }
+    // A client that ends its side before the server's first message cannot finish the handshake.
+    guard hasReplied || phase == .plain else { return fail() }
     input.hasEnded = true
     advance(context)
   }
@@ -83,19 +87,32 @@ final class TLSHandler: ChannelDuplexHandler {
 
   private func shakeHands(_ context: ChannelHandlerContext) {
     phase = .busy
-    let (session, records) = (session, exchange(&unread, with: ByteBuffer()))
-    let step = NIOThreadPool.singleton.runIfActive(eventLoop: context.eventLoop) { session.shakeHands(records) }
+    let records = exchange(&unread, with: ByteBuffer())
+    let step = NIOThreadPool.singleton.runIfActive(eventLoop: context.eventLoop) {
+      [session, channel = context.channel] in
+      // Work for clients that have gone would pile up beyond the limit of connections, and delay all new clients.
+      channel.isActive ? session.shakeHands(records) : nil
+    }
     step.assumeIsolated().whenComplete { [self] result in
       guard phase == .busy else { return }
       guard let (reply, progress) = try? result.get() else { return fail() }
       phase = progress == .established ? .established : .shakingHands
+      if reply.readableBytes > 0 { hasReplied = true }
       send(reply, promise: nil)
       guard progress != .failed else { return fail() }
       guard let context = self.context else { return }
+      if progress == .established { acknowledgeAtOnce(context.channel) }
       advance(context)
       context.fireChannelReadComplete()
       if exchange(&owesRead, with: false), self.context != nil { read(context: context) }
     }
+  }
+
+  /// In TLS 1.3 the client sends the last message of the handshake. A client without `TCP_NODELAY` holds its request back
+  /// until that message is acknowledged, which the system would delay by 40 ms.
+  private func acknowledgeAtOnce(_ channel: any Channel) {
+    // Without the option, the first request is only slower.
+    try? channel.syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_QUICKACK)), value: 1)
   }
 
   private func fail() {

@@ -23,8 +23,9 @@ final class TLSSession: @unchecked Sendable {
 
   /// The results of `SSL_get_error`.
   private static let (wantsInput, isClosed): (Int32, Int32) = (2, 6)
-  /// Reading makes libssl write only a warning, which waits for the next answer. More is from a client that pesters it.
-  private static let warningsByteCount = 1_024
+  /// While it reads, libssl may write warnings and its side of a key update. Those records wait for the next answer, so a
+  /// client that keeps asking for them must not fill the memory.
+  private static let waitingByteCount = 16 << 10
 
   init(_ identity: TLSIdentity) throws(Failure) {
     library = identity.library
@@ -64,7 +65,7 @@ final class TLSSession: @unchecked Sendable {
         }
       }
       let reason = library.explain(connection, result)
-      guard reason == Self.wantsInput || reason == Self.isClosed, output.readableBytes <= Self.warningsByteCount
+      guard reason == Self.wantsInput || reason == Self.isClosed, output.readableBytes <= Self.waitingByteCount
       else { return nil }
       input = ByteBuffer()
       return (text, reason == Self.isClosed)

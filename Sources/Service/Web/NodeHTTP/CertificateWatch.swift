@@ -1,4 +1,5 @@
 import Basics
+import Corestore
 import Glibc
 import HTTP
 import NodeServer
@@ -28,7 +29,7 @@ final class CertificateWatch: Sendable {
   }
 
   private func look() {
-    switch files.reload() {
+    switch files.reload(at: SystemClock.milliseconds()) {
     case .renewed:
       reporter.notice("using the changed certificate, which expires at \(status.expiryText)", event: "certificate")
     case .refused(let failure): reporter.problem("\(failure)", hint: "the previous certificate stays in use")

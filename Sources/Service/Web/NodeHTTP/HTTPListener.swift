@@ -72,6 +72,9 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     loop.execute { handler.server = server }
     for endpoint in server.endpoints {
       var problem: String?
+      if case .tcp(_, let port) = endpoint.address {
+        access.listens(at: UInt16(clamping: port), isEncrypted: endpoint.certificate != nil)
+      }
       if let files = endpoint.certificate {
         do {
           let watch = try CertificateWatch(files, url: Self.text(endpoint), reporter)
@@ -79,8 +82,6 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
         } catch {
           problem = "\(error)"
         }
-      } else if case .tcp(_, let port) = endpoint.address {
-        access.listens(at: UInt16(clamping: port))
       } else if case .unix(let path) = endpoint.address {
         problem = widen(path)
       }

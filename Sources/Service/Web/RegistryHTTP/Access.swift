@@ -30,7 +30,7 @@ public struct Access: Sendable {
     package let text: String
   }
 
-  /// The system may choose the port after the copies of an ``Access`` are made.
+  /// The system may choose a port after the copies of an ``Access`` are made.
   private final class Port: Sendable { let number = Atomic<UInt16>(0) }
 
   /// Give the present tokens, and whether reading needs one, whatever the server's options say.
@@ -45,7 +45,7 @@ public struct Access: Sendable {
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
-  private let port = Port()
+  private let (plainPort, encryptedPort) = (Port(), Port())
 
   /// - Parameters:
   ///   - isOpen: whether reading a public registry needs no token.
@@ -56,7 +56,9 @@ public struct Access: Sendable {
 
   package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
 
-  package func listens(at number: UInt16) { port.number.store(number, ordering: .relaxed) }
+  package func listens(at number: UInt16, isEncrypted: Bool = false) {
+    (isEncrypted ? encryptedPort : plainPort).number.store(number, ordering: .relaxed)
+  }
 
   /// The right of a request, which includes the one that it needs.
   func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
@@ -121,11 +123,7 @@ public struct Access: Sendable {
   /// has TLS, only a request that has clearly not come through the proxy gets one without.
   package func base(of request: HTTPRequest) -> String {
     let host = request.fields["Host"]
-    if request.isEncrypted {
-      // The client has checked the certificate for the name that it has used, and may not know another name.
-      if let host, !host.isEmpty { return "https://" + host + (address?.path ?? "") }
-      return address.flatMap { $0.origin.isSecure ? $0.text : nil } ?? "https://localhost"
-    }
+    if request.isEncrypted { return encryptedBase(of: request) }
     let hasTLS = request.fields["X-Forwarded-Proto"]?.lowercased().hasPrefix("https") == true
     let asked = (hasTLS ? "https://" : "http://") + (host ?? "localhost")
     guard let address else { return asked }
@@ -134,14 +132,27 @@ public struct Access: Sendable {
     guard address.origin.isSecure else { return asked }
     guard let place else { return address.text }
     // A proxy that does not pass on `Host` names the node's own port. A tunnel ends at any port of the client's machine.
-    let isOwn = place.port == port.number.load(ordering: .relaxed)
+    let isOwn = place.port == plainPort.number.load(ordering: .relaxed)
     if hasTLS { return isOwn ? address.text : asked + address.path }
     let isTunnel = place.isLocal && ![80, 443, address.origin.port].contains(place.port)
     // No client of a hub speaks HTTP/1.0, but a bare `proxy_pass` of nginx before 1.29.7 does.
-    let isProxied =
-      ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"]
-      .contains { request.fields[$0] != nil } || ownPath(request.target) != request.target || request.isOld
+    let isProxied = Self.namesProxy(request) || ownPath(request.target) != request.target || request.isOld
     return !isProxied && (isOwn && place.port != 80 || isTunnel) ? asked : address.text
+  }
+
+  /// A client over HTTPS has checked the certificate for the name that it has used, and may not know another name.
+  private func encryptedBase(of request: HTTPRequest) -> String {
+    let publicAddress = address.flatMap { $0.origin.isSecure ? $0.text : nil }
+    guard let host = request.fields["Host"], !host.isEmpty else { return publicAddress ?? "https://localhost" }
+    // A proxy that encrypts again, and does not pass on `Host`, names the node's own port.
+    let isOwn = Origin(authority: host, isSecure: true)?.port == encryptedPort.number.load(ordering: .relaxed)
+    if let publicAddress, isOwn, Self.namesProxy(request) { return publicAddress }
+    return "https://" + host + (address?.path ?? "")
+  }
+
+  private static func namesProxy(_ request: HTTPRequest) -> Bool {
+    ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"]
+      .contains { request.fields[$0] != nil }
   }
 
   /// Why the token of a request does not work, if it has expired or is suspended.
@@ -245,7 +256,10 @@ public struct Access: Sendable {
     for value in request.fields.values("Origin") {
       guard let origin = Origin(value), origin.isSecure || !request.isEncrypted,
         origin == address?.origin || origin == host.flatMap({ Origin(authority: $0, isSecure: origin.isSecure) })
-      else { throw Refusal(.forbidden, "FOREIGN_ORIGIN", text + Self.remedy) }
+      else {
+        throw Refusal(
+          .forbidden, "FOREIGN_ORIGIN", text + Self.remedy + ", and --http-app-origin that of an application")
+      }
     }
     guard let site = request.fields["Sec-Fetch-Site"], site != "same-origin", site != "none" else { return }
     // The user follows a link. The page with the link sees nothing of the answer.

@@ -38,6 +38,7 @@ struct RunCommand: ParsableCommand {
   static let usualOptions = """
     --listen <address>    Listen here: [HOST:]PORT, unix:PATH, or only dht.
     --http <address>      Serve the web UI and the HTTP API on HOST:PORT.
+    --https <address>     The same, with --tls-certificate and --tls-key.
     --drives              Store replicas of model files, and serve them.
     --rights <file>       The permissions file for caller keys and tokens.
     --peer <key@address>  Stay connected to this node.

@@ -79,6 +79,9 @@ struct HTTPOptions: ParsableArguments {
   var mode: SocketPermissions.Mode?
 
   func validate() throws {
+    if case .unix(let path)? = listen?.address, path.hasPrefix("https://") {
+      throw ValidationError("--http serves no TLS; give \(path) to --https")
+    }
     let ofSocket = [("--http-group", group != nil), ("--http-mode", mode != nil)]
     let others = [
       ("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil),
