@@ -43,7 +43,7 @@ import Testing
   func codeIsTested(page: String) throws {
     for introduction in try text(of: page).split(separator: "```swift\n", omittingEmptySubsequences: false).dropLast() {
       let paragraph = introduction.split(separator: "\n\n").last ?? ""
-      let isBuilt = ["docs/09-swift.md", "docs/reference/swift.md"].contains(page)
+      let isBuilt = ["docs/09-swift.md", "docs/reference/swift.md", "docs/classic.md"].contains(page)
       #expect(isBuilt && paragraph.contains(".swift`"), "\(page): \(paragraph)")
     }
   }
