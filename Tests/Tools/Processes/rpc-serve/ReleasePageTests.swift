@@ -12,10 +12,15 @@ struct ReleasePageTests {
   private static let functions = """
     const text = (selector) => (document.querySelector(selector) || {}).innerText || ''
     const button = (label) => document.querySelector(`button[aria-label^="${label}"]`)
-    const press = async (label) => { await until(() => button(label)); button(label).click(); await until(() => text('dialog')) }
+    const isReady = () => !document.querySelector('dialog button:disabled')
+    const press = async (label) => { await until(() => button(label)); button(label).click(); await until(isReady) }
+    const isInView = (selector) => {
+      const { top, bottom, height } = document.querySelector(selector).getBoundingClientRect()
+      return height > 0 && top >= 0 && bottom <= innerHeight
+    }
     const answer = async (words) => {
       [...document.querySelectorAll('dialog button')].find((one) => one.textContent === words).click()
-      await until(() => !document.querySelector('dialog') || text('dialog .bad'))
+      await until(() => !document.querySelector('dialog') || text('dialog .bad') && isReady())
     }
     const type = (words) => { const input = document.querySelector('dialog input'); input.value = words; input.oninput && input.oninput() }
     const content = (path) => ask(path).then((reply) => reply.text()).then((words) => words.trim())
@@ -76,7 +81,7 @@ struct ReleasePageTests {
       seen.push(/get .* \\(v2, about v2\\)[^]*away from .* \\(v1, about v1\\)/.test(text('dialog')))
       await answer('Cancel'); seen.push(await production())
       await press('Promote'); type('production'); await answer('Promote'); seen.push(await production())
-      seen.push(/^The branch production is at .*v2.* now/.test(text('#done')))
+      seen.push(/^The branch production of nlp.m is at .*v2.* now/.test(text('#done')))
       await press('Roll back production'); seen.push(/will get .* \\(v1, about v1\\) again/.test(text('dialog')))
       await answer('Roll back'); seen.push(await production())
 
@@ -86,7 +91,7 @@ struct ReleasePageTests {
       await answer('Roll back'); seen.push(text('dialog .bad').split(':')[0]); await answer('Cancel')
 
       location.hash = '#collection=models'
-      await until(() => /production v2/.test(text('#list')))
+      await until(() => /production\\sv2/.test(text('#list')))
       seen.push(/vision/.test(document.body.innerText), $('to-nodes').hidden, text('#notice'), refused.join())
       """)
     #expect(
@@ -106,7 +111,7 @@ struct ReleasePageTests {
       location.hash = '#view=trash'
       await until(() => /nlp.gone/.test(text('#trash')))
       seen.push(/vision/.test(text('#trash')), document.querySelectorAll('#trash .deletion > button').length)
-      $('trash').querySelector('.deletion > button').click(); await answer('Undelete')
+      $('trash').querySelector('.deletion > button').click(); await until(isReady); await answer('Undelete')
       seen.push(text('#done'), await content('/nlp/gone/resolve/v1/w'))
       await until(() => !/nlp.gone/.test(text('#trash')))
       location.hash = '#entry=nlp/gone&model.tab=history'
@@ -117,6 +122,173 @@ struct ReleasePageTests {
       seen == [
         "This model is in the trash.", "404", "\(!isLimited)", "1", "nlp/gone has 2 versions back.", "v1", "", "",
       ])
+    try server.stop()
+  }
+
+  @Test func leavingAPageClosesItsDialog() throws {
+    let seen = try browse(
+      "collection=models&entry=vision/m",
+      """
+      await enter('\(token(isLimited: false))')
+      location.hash = '#collection=models&entry=nlp/m'
+      await press('Roll back main'); seen.push(text('dialog h2'))
+      history.back()
+      await until(() => text('#model-head h2') === 'vision/m')
+      seen.push(document.querySelectorAll('dialog[open]').length)
+
+      // The node is slow to answer a change, and refuses it when the page shows another model.
+      history.forward()
+      await press('Roll back main')
+      const [plain, held] = [fetch, []]
+      fetch = (address, how) => how.body ? new Promise((done) => held.push(done)) : plain(address, how)
+      document.querySelector('dialog form').requestSubmit()
+      await until(() => /majority/.test(text('dialog .progress')))
+      history.back()
+      await until(() => !document.querySelector('dialog'))
+      held[0](new Response('{"error":"no majority"}', { status: 503 }))
+      await until(() => text('#done')); seen.push(text('#done'))
+      """)
+    #expect(seen == ["Roll back a branch of nlp/m", "0", "Roll back a branch of nlp/m: no majority"])
+    try server.stop()
+  }
+
+  @Test func refusalsAndReportsAreInViewAndGoAway() throws {
+    try run("seq -f 'Line %g' 200 | sed G >files/README.md; hc-drive publish -q files nlp/m")
+    let seen = try browse(
+      "entry=nlp/m",
+      """
+      await enter('\(token(isLimited: false))')
+      await until(() => /Line 200/.test(text('#tab')))
+      await press('Roll back production')
+      seen.push(text('dialog .bad').split(';')[0], isInView('dialog .bad'), text('dialog .bar').trim())
+      await answer('Close'); await until(() => !document.querySelector('dialog'))
+      scrollTo(0, 2000)
+      await press('Roll back main'); await answer('Roll back')
+      seen.push(scrollY > 0, isInView('#done'))
+      $('dismiss').click(); seen.push(isInView('#messages'))
+      tell(new TypeError()); seen.push(isInView('#notice'))
+      location.hash = '#collection=models&entry=vision/m'
+      await until(() => text('#model-head h2') === 'vision/m'); seen.push(text('#notice'))
+      """)
+    #expect(
+      seen == [
+        "this node knows no earlier version of production", "true", "Close", "true", "true", "false", "true", "",
+      ])
+    try server.stop()
+  }
+
+  @Test func promotionChecksTheNameAndRecoversFromAConflict() throws {
+    try run("echo v3 >files/w; hc-drive publish -q files nlp/m --tag v3")
+    let seen = try browse(
+      "entry=nlp/m",
+      """
+      await enter('\(token(isLimited: false))'); await press('Promote')
+      const isTaken = (name) => { type(name); return document.querySelector('dialog form').checkValidity() }
+      const isPromised = (name) => { type(name); return /makes a new branch/.test(text('dialog')) }
+      const names = ['v1', 'main', '..', '.', ' ', 'a b', '-x', 'abcdef123456', '202701051200', 'release/1.0+a']
+      seen.push(names.filter(isTaken).join(), names.filter(isPromised).join())
+      for (const name of ['production', 'fresh']) {
+        type(name)
+        await post('/api/models/nlp/m/branch/' + name, { startingPoint: 'v2', overwrite: true })
+        await answer('Promote')
+        seen.push(Boolean(text('dialog .bad')), /away from .* \\(v2/.test(text('dialog')))
+        await answer('Promote'); seen.push(await content(`/nlp/m/resolve/${name}/w`))
+        await press('Promote')
+      }
+      """)
+    let names: Substring = "202701051200,release/1.0+a"
+    #expect(seen == [names, names, "true", "true", "v3", "true", "true", "v3"])
+    try server.stop()
+  }
+
+  @Test func limitedTokenOpensAModelWithoutMainAndAsksNothingForOddNames() throws {
+    try run("hc-drive publish -q files nlp/dev --branch dev; hc-drive publish -q files nlp/deep/er/x")
+    let seen = try browse(
+      "entry=nlp/dev",
+      """
+      await enter('\(token(isLimited: true))')
+      await press('Promote'); type('main'); await answer('Promote'); seen.push(await content('/nlp/dev/resolve/main/w'))
+      for (const name of ['nlp/deep/er/x', 'vision/m', 'nlp/none', 'nlp/M']) {
+        location.hash = '#collection=models&entry=' + name
+        await until(() => text('#model-head h2') === name && text('#model-head p'))
+        seen.push(text('#model-head p').split(',')[0], $('model-body').hidden)
+      }
+      seen.push(refused.join())
+      """)
+    let absent: [Substring] = ["There is no such model now.", "true"]
+    let odd: [Substring] = ["Clients of a model hub do not take this name", "true"]
+    #expect(seen == Array([["v2"], odd, absent, absent, absent, [""]].joined()))
+    try server.stop()
+  }
+
+  @Test func pageOfADeletedVersionOffersTheDeletionThatHasIt() throws {
+    try run(
+      """
+      hc-drive publish -q files nlp/gone -m other; rpc-call --wait-signed delete-entry '{"name":"nlp/gone"}'
+      """)
+    let thinned = try #require(
+      try run(
+        """
+        registry-admin retention -q nlp/thin --keep-last 1
+        for v in 1 2 3; do echo $v >files/w; hc-drive publish -q files nlp/thin; done | sed -n 1p
+        """
+      ).last)
+    let seen = try browse(
+      "entry=nlp/thin&model.version=\(thinned)",
+      """
+      await enter('\(token(isLimited: false))'); await until(() => button('Undelete nlp/thin'))
+      seen.push(text('#model-head .bad'), /There is no version/.test(text('#model')))
+      location.hash = '#collection=models&entry=nlp/gone&model.version=v1'
+      await press('Undelete nlp/gone'); seen.push(/undelete nlp.gone@/.test(text('.deletion')))
+      await answer('Undelete'); seen.push(await content('/nlp/gone/resolve/v1/w'))
+
+      // The other deletion of that name now needs a new name.
+      location.hash = '#view=trash'
+      await until(() => /other/.test(text('#trash')))
+      $('trash').querySelector('button[aria-label^="Undelete nlp/gone"]').click(); await until(isReady)
+      await answer('Undelete'); seen.push(text('dialog .bad').split('; ')[1])
+      type('second'); await answer('Undelete'); seen.push(text('#done'))
+      """)
+    #expect(
+      seen == [
+        "This version is in the trash.", "false", "true", "v1", "enter a free name instead",
+        "nlp/second has 1 version back.",
+      ])
+    try server.stop()
+  }
+
+  @Test func longNamesStayWithinTheirBoxes() throws {
+    let long = String(repeating: "long", count: 30)
+    let seen = try browse(
+      "entry=nlp/m&model.version=\(long)",
+      """
+      await enter('\(token(isLimited: false))')
+      await post('/api/models/nlp/m/branch/\(long)', { startingPoint: 'v1' })
+      document.body.style.width = '390px'
+      await until(() => button('Roll back long'))
+      const spills = (selector) =>
+        [...document.querySelectorAll(selector)].filter((box) => box.scrollWidth > box.clientWidth + 1).length
+      seen.push(spills('body, #model-side .card, #branches button'))
+      location.hash = '#collection=models'
+      await until(() => /longlong/.test(text('#list')))
+      seen.push(spills('#list .branches, #list .chips, #list .chip, #list .chip .soft'))
+      """)
+    #expect(seen == ["0", "0"])
+    try server.stop()
+  }
+
+  @Test func signInCanBeCancelledWhereReadingNeedsNoToken() throws {
+    let seen = try browse(
+      "entry=nlp/m",
+      """
+      await until(() => !$('sign-in').hidden)
+      const escape = () => $('token').dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', bubbles: true }))
+      for (const cancel of [() => $('stay-out').click(), escape]) {
+        $('sign-in').click(); seen.push(isInView('#stay-out'))
+        cancel(); seen.push($('gate').hidden, $('sign-in').hidden, place().get('entry'))
+      }
+      """)
+    #expect(seen == ["true", "true", "false", "nlp/m", "true", "true", "false", "nlp/m"])
     try server.stop()
   }
 

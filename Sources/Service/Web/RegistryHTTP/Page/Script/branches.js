@@ -41,10 +41,10 @@ function branchPanel(model) {
   return make('section', { className: 'card', id: 'branches' }, make('h3', {}, 'Branches'),
     ...refs.branches.map(({ name, targetCommit }) => bar(
       make('span', {}, make('span', { className: 'chip branch', dir: 'auto' }, name), ' ', commitLink(targetCommit)),
-      button('Roll back…', `Roll back ${name} of ${model.entry.name}`, () => askToRollBack(model, name).catch(tell)))),
+      button('Roll back…', `Roll back ${name} of ${model.entry.name}`, () => askToRollBack(model, name)))),
     // The label names the version, so that the panel is drawn again, with a new button, for another version.
     !isAbsent && button('Promote this version…', `Promote ${abridged(version.id)} of ${model.entry.name}`,
-      () => askToPromote(model, version.id, refs.branches)))
+      () => askToPromote(model, version.id)))
 }
 
 /**
@@ -58,41 +58,77 @@ function branchPanel(model) {
 async function moveBranch(model, branch, from, to) {
   const condition = from && { overwrite: true, parentCommit: from }
   await post(modelPath(model.entry.name, 'branch', branch), { startingPoint: to, ...condition })
-  return ['The branch ', foreign(branch), ' is at ', versionWords(model, to), ' now.']
+  return ['The branch ', foreign(branch), ' of ', foreign(hubName(model.entry.name).id), ' is at ',
+    versionWords(model, to), ' now.']
 }
 
 /**
- * @param {Model} model
+ * Why a version cannot be promoted to a branch of this name; empty if it can. The node has the last word.
+ * @param {string} branch
  * @param {string} id
- * @param {Ref[]} branches
+ * @param {Refs} refs
  */
-function askToPromote(model, id, branches) {
-  const others = branches.filter(({ targetCommit }) => targetCommit !== id)
-  const input = make('input', { required: true, autofocus: true, autocomplete: 'off', spellcheck: false })
-  input.setAttribute('list', 'branch-names')
-  const effect = note()
-  const present = () => (branches.find(({ name }) => name === input.value.trim()) || {}).targetCommit
-  input.oninput = () => {
-    const from = present()
-    fill(effect, ...from ? ['This moves the branch away from ', versionWords(model, from), '.']
-      : [input.value.trim() && 'This makes a new branch.'])
+function obstacleToPromotion(branch, id, { branches, tags }) {
+  if (!branch) return 'Enter the name of a branch.'
+  if (tags.some(({ name }) => name === branch)) return 'This is the name of a tag, which never moves.'
+  if (branches.some(({ name, targetCommit }) => name === branch && targetCommit === id)) {
+    return 'The branch is at this version already.'
   }
-  confirmChange('Promote a version', [
-    make('p', {}, 'Clients that load the branch will get ', versionWords(model, id), '.'),
-    make('label', {}, 'Branch ', input),
-    make('datalist', { id: 'branch-names' }, ...others.map(({ name }) => make('option', { value: name }))), effect
-  ], 'Promote', () => moveBranch(model, input.value.trim(), present(), id))
+  if (!/^(?!-)[\w./+-]{1,128}$/.test(branch)) {
+    return 'A name has up to 128 letters, digits and . _ - / +, and does not begin with -.'
+  }
+  // A browser takes these names for steps in the path of the request.
+  if (/^\.\.?$/.test(branch)) return 'A name cannot be one or two dots.'
+  const isLikeId = /^[0-9a-f]+$/i.test(branch) && branch.length >= (/^\d+$/.test(branch) ? 21 : 12)
+  return isLikeId ? 'This name would be taken for the id of a version.' : ''
+}
+
+/**
+ * @param {Model} shown
+ * @param {string} id
+ */
+function askToPromote(shown, id) {
+  const input = make('input', { required: true, autocomplete: 'off', spellcheck: false })
+  input.setAttribute('list', 'branch-names')
+  confirmChange('Promote a version of ' + hubName(shown.entry.name).id, 'Promote', async () => {
+    /** @type {Refs} */
+    const refs = await get(modelPath(shown.entry.name, 'refs'))
+    const model = { ...shown, refs }
+    const others = refs.branches.filter(({ targetCommit }) => targetCommit !== id)
+    const effect = note()
+    const origin = () => (refs.branches.find(({ name }) => name === input.value.trim()) || {}).targetCommit
+    const showEffect = input.oninput = () => {
+      const [obstacle, from] = [obstacleToPromotion(input.value.trim(), id, refs), origin()]
+      input.setCustomValidity(obstacle)
+      fill(effect, ...obstacle ? [obstacle]
+        : from ? ['This moves the branch away from ', versionWords(model, from), '.'] : ['This makes a new branch.'])
+    }
+    showEffect()
+    return {
+      parts: [
+        make('p', {}, 'Clients that load the branch will get ', versionWords(model, id), '.'),
+        make('label', {}, 'Branch ', input),
+        make('datalist', { id: 'branch-names' }, ...others.map(({ name }) => make('option', { value: name }))), effect
+      ],
+      change: () => moveBranch(model, input.value.trim(), origin(), id)
+    }
+  })
 }
 
 /**
  * @param {Model} model
  * @param {string} branch
  */
-async function askToRollBack(model, branch) {
-  /** @type {{ commit: string, previous: string }} */
-  const { commit, previous } = await get(modelPath(model.entry.name, 'rollback', branch))
-  confirmChange('Roll back a branch', [
-    make('p', {}, 'The branch ', foreign(branch), ' is at ', versionWords(model, commit), '.'),
-    make('p', {}, 'Clients that load the branch will get ', versionWords(model, previous), ' again.')
-  ], 'Roll back', () => moveBranch(model, branch, commit, previous))
+function askToRollBack(model, branch) {
+  confirmChange('Roll back a branch of ' + hubName(model.entry.name).id, 'Roll back', async () => {
+    /** @type {{ commit: string, previous: string }} */
+    const { commit, previous } = await get(modelPath(model.entry.name, 'rollback', branch))
+    return {
+      parts: [
+        make('p', {}, 'The branch ', foreign(branch), ' is at ', versionWords(model, commit), '.'),
+        make('p', {}, 'Clients that load the branch will get ', versionWords(model, previous), ' again.')
+      ],
+      change: () => moveBranch(model, branch, commit, previous)
+    }
+  })
 }

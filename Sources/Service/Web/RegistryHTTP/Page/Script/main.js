@@ -68,7 +68,7 @@ function show() {
 const showOpened = (collection, isNew) => (collection.hasModels ? showModel : showRecord)(collection, opened, isNew)
 
 /**
- * The keys: / searches, the arrows walk through the list, Escape closes a record.
+ * The keys: / searches, the arrows walk through the list, Escape closes the form for a token, or a record.
  * @param {KeyboardEvent} event
  */
 function takeKey(event) {
@@ -77,6 +77,8 @@ function takeKey(event) {
   if (event.key === '/' && !target.matches('input, select') && $('finder').offsetParent) {
     event.preventDefault()
     $('search').focus()
+  } else if (event.key === 'Escape' && $('stay-out').offsetParent) {
+    cancelSignIn()
   } else if (event.key === 'Escape' && opened !== null) {
     const name = opened
     location.hash = link(opening(''))
@@ -105,16 +107,19 @@ $('save').addEventListener('click', () => current && saveList(current))
 $('gate').addEventListener('submit', (event) => {
   event.preventDefault()
   takeToken()
+  clearMessages()
   isListOld = true
   // The new token may see other lists than the last one.
   checkLimit().then(show, tell).then(poll)
 })
 $('sign-in').addEventListener('click', signIn)
+$('stay-out').addEventListener('click', cancelSignIn)
 $('sign-out').addEventListener('click', signOut)
+$('dismiss').addEventListener('click', clearMessages)
 document.addEventListener('keydown', takeKey)
 document.addEventListener('visibilitychange', () => document.hidden ? stream.abort() : poll())
+addEventListener('hashchange', leavePlace)
 addEventListener('hashchange', show)
-addEventListener('hashchange', () => report())
 setInterval(poll, 5000)
 poll()
 show()

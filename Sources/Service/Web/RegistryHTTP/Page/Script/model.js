@@ -12,6 +12,7 @@
  * @property {Version} [version] The one that is shown; none if the entry has no versions.
  * @property {string} revision The branch, tag or id by which programs get it.
  * @property {boolean} isAbsent Whether the address names a version that there is not.
+ * @property {boolean} [isInTrash] Whether the trash has that version.
  * @property {Summary} [summary]
  * @property {Paged<ModelFile>} files
  */
@@ -47,16 +48,19 @@ async function showModel(list, name, isNew) {
   /** @type {Child[]} */
   let about
   try {
-    const entry = isLimited ? await entryOnHub(name) : await get(recordPath(collection, name))
+    if (isLimited) model = await modelOnHub(name)
+    const entry = model ? model.entry : await get(recordPath(collection, name))
     modelStatus = statusOfModels()
     /** @type {Child} */
     let failure
     // What the entry says stays in view, also when its versions cannot be read.
-    model = await loadModel(entry).catch((error) => void (failure = make('p', { className: 'bad' }, explain(error))))
-    const deleted = model && model.isAbsent ? await trashOf(entry.name, place().get('model.version')) : []
+    model = model ||
+      await loadModel(entry).catch((error) => void (failure = make('p', { className: 'bad' }, explain(error))))
+    const deleted = model && model.isAbsent ? await trashOf(entry.name, false) : []
+    if (model) model.isInTrash = deleted.length > 0
     about = [...entryFacts(collection, entry, model && model.summary), failure, ...deleted]
   } catch (error) {
-    const deleted = isMissing(error) ? await trashOf(keyParts(name)[0], null) : []
+    const deleted = isMissing(error) ? await trashOf(keyParts(name)[0], true) : []
     about = deleted.length ? deleted : [absence(collection, error)]
   }
   if (turn !== modelTurn) return
@@ -67,14 +71,18 @@ async function showModel(list, name, isNew) {
 }
 
 /**
- * What a limited token learns of an entry: that the hub has it.
+ * A limited token may read no entries, so a model exists for that token if the hub has versions of the model.
  * @param {string} name
- * @returns {Promise<Entry>}
  */
-async function entryOnHub(name) {
-  const summaries = await get('/api/summaries?' + new URLSearchParams({ name }))
-  if (!Object.hasOwn(summaries, name)) throw new Refusal(404, { code: 'NO_SUCH_RECORD' })
-  return { name, driveKey: '', type: '' }
+async function modelOnHub(name) {
+  if (!isHubName(name)) {
+    throw new Refusal(404, { error: 'Clients of a model hub do not take this name, so this token cannot read it.' })
+  }
+  const model = await loadModel({ name, driveKey: '', type: '' })
+  // The hub also answers for a former name, and for a name in another case.
+  const isOther = model.summary && model.summary.entry !== name
+  if (!model.version || isOther) throw new Refusal(404, { code: 'NO_SUCH_RECORD' })
+  return model
 }
 
 /**

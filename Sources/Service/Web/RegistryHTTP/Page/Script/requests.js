@@ -58,6 +58,7 @@ async function ask(path, signal, fields = {}, body) {
   if (isRefused && sent === token) {
     const reason = /^this token /.test(error) ? 'T' + error.slice(1) : 'The server does not know this token'
     $('gate').hidden = false
+    $('stay-out').hidden = true
     if (headers.Authorization) $('gate').children[0].textContent = reason
   }
   return reply
@@ -132,8 +133,17 @@ async function checkLimit() {
 /** Opens the form for a token where reading needs none, since changes always need one. */
 function signIn() {
   $('gate').children[0].textContent = 'Your token'
-  $('gate').hidden = false
+  $('gate').hidden = $('stay-out').hidden = false
+  showStatus()
+  scrollTo(0, 0)
   $('token').focus()
+}
+
+function cancelSignIn() {
+  control('token').value = ''
+  $('gate').hidden = true
+  showStatus()
+  $('sign-in').focus()
 }
 
 function takeToken() {

@@ -29,28 +29,31 @@ async function showTrash() {
 }
 
 /**
- * What the page of a model says if the model, or the version that the address names, is in the trash; else nothing.
+ * What the page of a model says if the version that the address names, or the model, is in the trash; else nothing.
  * @param {string} name
- * @param {string | null} revision
+ * @param {boolean} isModelMissing
  * @returns {Promise<Child[]>}
  */
-async function trashOf(name, revision) {
-  /** @type {Deletion[]} */
-  const all = await get('/api/trash?' + new URLSearchParams({ name, ...revision && { revision } })).catch(() => [])
-  const deletion = name && all.find(({ wholeModel }) => wholeModel || revision)
+async function trashOf(name, isModelMissing) {
+  if (!name) return []
+  const revision = place().get('model.version')
+  /** @type {(query: Record<string, string>) => Promise<Deletion[]>} */
+  const find = (query) => get('/api/trash?' + new URLSearchParams(query)).catch(() => [])
+  const [all, [ofVersion]] = await Promise.all([find({ name }), revision ? find({ name, revision }) : []])
+  const deletion = ofVersion || isModelMissing && all.find(({ wholeModel }) => wholeModel)
   if (!deletion) return []
-  const subject = revision ? 'version' : hubName(name).kind === 'models' ? 'model' : 'data set'
+  const subject = ofVersion ? 'version' : hubName(name).kind === 'models' ? 'model' : 'data set'
   return [make('p', { className: 'bad' }, `This ${subject} is in the trash.`), deletionCard(deletion, all)]
 }
 
 /**
  * @param {Deletion} deletion
- * @param {Deletion[]} all Those of the same name, the newest first.
+ * @param {Deletion[]} all Those of the same name.
  */
 function deletionCard(deletion, all) {
   const { name, time, expiry, versions, wholeModel, id, message } = deletion
   const whole = 'The ' + (hubName(name).kind === 'models' ? 'model' : 'data set') + ', with '
-  const needsModel = !wholeModel && all.slice(0, all.indexOf(deletion)).some((other) => other.wholeModel)
+  const needsModel = !wholeModel && all.some((other) => other.wholeModel && other.time > time)
   return make('section', { className: 'card deletion' }, make('strong', {}, foreign(name)),
     make('p', {}, make('span', { className: 'key' }, id.slice(0, 12)), ' ', foreign(message)),
     make('p', { className: 'soft small' }, (wholeModel ? whole : '') + counted(versions, 'version') + ' · ' +
@@ -69,13 +72,21 @@ function askToUndelete({ name, id: revision, versions, wholeModel }) {
   const input = make('input', { placeholder: id, autocomplete: 'off', spellcheck: false })
   const what = wholeModel ? [foreign(id), ' with its ' + counted(versions, 'version')]
     : [counted(versions, 'version') + ' of ', foreign(id)]
-  confirmChange('Undelete', [
+  const parts = [
     make('p', {}, 'Clients will be able to load ', ...what, ' again.'),
     make('label', {}, wholeModel ? 'Under another name, if you want ' : 'Into another model, if you want ', input)
-  ], 'Undelete', async () => {
-    const type = kind === 'models' ? 'model' : 'dataset'
-    const back = await post('/api/repos/undelete', { name: id, type, revision, toRepo: input.value.trim() })
+  ]
+  const change = async () => {
+    const [type, typed] = [kind === 'models' ? 'model' : 'dataset', input.value.trim()]
+    // A name without an owner stays with the model's owner.
+    const toRepo = !typed || typed.includes('/') ? typed : id.slice(0, id.indexOf('/') + 1) + typed
+    const back = await post('/api/repos/undelete', { name: id, type, revision, toRepo }).catch((error) => {
+      // The node's advice names the parameter for which the dialog has its field.
+      if (error instanceof Refusal) error.message = error.message.replace('; toRepo names ', '; enter ')
+      throw error
+    })
     const href = '#' + new URLSearchParams({ entry: back.entry })
     return [make('a', { href }, foreign(back.name)), ` has ${counted(back.versions.length, 'version')} back.`]
-  })
+  }
+  confirmChange('Undelete ' + id, 'Undelete', async () => ({ parts, change }))
 }

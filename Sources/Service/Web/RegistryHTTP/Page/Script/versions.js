@@ -91,7 +91,7 @@ function replicasOf({ copies }, needed) {
  * The version that is shown, and a menu of the others.
  * @param {Model} model
  */
-function versionPanel({ entry, versions, version, revision, needed, isAbsent, summary }) {
+function versionPanel({ entry, versions, version, revision, needed, isAbsent, isInTrash, summary }) {
   if (!version) return unpinnedPanel(entry)
   const wanted = place().get('model.version') || ''
   const chosen = [...version.branches, ...version.tags].find((ref) => ref === (wanted || 'main') &&
@@ -108,7 +108,8 @@ function versionPanel({ entry, versions, version, revision, needed, isAbsent, su
   menu.onchange = () => { location.hash = link({ 'model.version': menu.value }) }
   const whole = summary && summary.upstream ? summary : version
   return make('section', { className: 'card' }, make('h3', {}, 'Version'), menu,
-    isAbsent && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
+    isInTrash ? note('Shown instead of the version in the trash.')
+      : isAbsent && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
     facts([
       ['Commit', commitLink(commitId(version))],
       ['Published', moment(version.time)],
