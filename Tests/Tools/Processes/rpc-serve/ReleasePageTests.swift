@@ -20,7 +20,7 @@ struct ReleasePageTests {
     }
     const answer = async (words) => {
       [...document.querySelectorAll('dialog button')].find((one) => one.textContent === words).click()
-      await until(() => !document.querySelector('dialog') || text('dialog .bad') && isReady())
+      await until(() => !document.querySelector('dialog') || text('dialog[open] .bad') && isReady())
     }
     const type = (words) => { const input = document.querySelector('dialog input'); input.value = words; input.oninput && input.oninput() }
     const content = (path) => ask(path).then((reply) => reply.text()).then((words) => words.trim())
@@ -131,13 +131,14 @@ struct ReleasePageTests {
       """
       await enter('\(token(isLimited: false))')
       location.hash = '#collection=models&entry=nlp/m'
-      await press('Roll back main'); seen.push(text('dialog h2'))
+      await press('Roll back main of nlp/m'); seen.push(text('dialog h2'))
       history.back()
       await until(() => text('#model-head h2') === 'vision/m')
       seen.push(document.querySelectorAll('dialog[open]').length)
 
       // The node is slow to answer a change, and refuses it when the page shows another model.
       history.forward()
+      await until(() => text('#model-head h2') === 'nlp/m' && !$('model-body').hidden)
       await press('Roll back main')
       const [plain, held] = [fetch, []]
       fetch = (address, how) => how.body ? new Promise((done) => held.push(done)) : plain(address, how)
@@ -161,7 +162,7 @@ struct ReleasePageTests {
       await until(() => /Line 200/.test(text('#tab')))
       await press('Roll back production')
       seen.push(text('dialog .bad').split(';')[0], isInView('dialog .bad'), text('dialog .bar').trim())
-      await answer('Close'); await until(() => !document.querySelector('dialog'))
+      await answer('Close')
       scrollTo(0, 2000)
       await press('Roll back main'); await answer('Roll back')
       seen.push(scrollY > 0, isInView('#done'))
