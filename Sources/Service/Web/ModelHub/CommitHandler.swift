@@ -6,6 +6,7 @@ import Models
 import Registry
 import RegistryCalls
 import RegistryNode
+import Upstream
 
 /// Changes models, and makes their versions. Each answer comes when the change is signed, and for a commit when a majority has
 /// its files.
@@ -39,6 +40,15 @@ struct CommitHandler {
       let listing = try readerPool.listing(source, ModelOperation.main)
       let list = try readerPool.now { try $0.notes.isMirror(source) } ? Mirror.list(in: listing.version) : nil
       guard list == nil || !Mirror.isPart(listing.version) else {
+        let snapshot = try KeptCommits(readerPool).snapshot(in: listing.version)
+        if let obstacle = snapshot?.list.files.lazy.compactMap(ContentCheck.obstacle(toChecking:)).first,
+          case .unsupported(let reason) = obstacle
+        {
+          throw HubError(501, "\(source) cannot be copied whole: \(reason)")
+        }
+        if let file = snapshot?.unstorableFiles.first {
+          throw HubError.bad("\(source) cannot be copied whole: no version can have a file at the path \(file.path)")
+        }
         throw HubError.bad("only a part of \(source) was fetched; `hc-drive mirror` fetches the rest")
       }
       return (

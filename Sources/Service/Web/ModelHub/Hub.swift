@@ -105,7 +105,9 @@ package final class Hub: Sendable {
       do {
         try answer(routes, &request)
       } catch {
-        let response = refuse(head, routes, with: readerPool.namingTrash(in: error, routes, for: request), on: transfer)
+        var told = readerPool.namingTrash(in: error, routes, for: request)
+        if request.isLimited, let plain = readerPool.errorForLimitedToken(insteadOf: error) { told = plain }
+        let response = refuse(head, routes, with: told, on: transfer)
         // The node writes its own refusals to the audit log.
         if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
           access.auditLine(refusing: head, with: response.status, names: subjects.names)?

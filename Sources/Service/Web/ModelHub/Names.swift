@@ -51,31 +51,37 @@ extension SignedRegistry {
   func model(meantBy name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String? {
     try model(meantBy: name, owner: request.ownerOfToken, followsMoves: followsMoves, among: request.maySee)
   }
+
+  /// The model in the trash that the caller would mean by a name, if that model were back.
+  fileprivate func deletedModel(meantBy name: String, for request: HubRequest) throws -> TrashItem? {
+    var names = [name]
+    if HubName.isValid(name), HubName.owner(of: name) == nil, let owner = request.ownerOfToken {
+      names.append(HubName.name(of: "\(owner)/\(HubName.id(of: name))", isDataSet: HubName.isDataSet(name)))
+    }
+    let models = try notes.trash().filter { $0.isWholeModel && request.maySee($0.name) }
+    for name in names {
+      let place = try request.maySee(name) ? notes.newName(of: name) : nil
+      let found =
+        models.first { $0.name == name } ?? models.first { $0.name.lowercased() == name.lowercased() }
+        ?? models.first { $0.place == place }
+      if let found, HubName.isDataSet(found.name) == HubName.isDataSet(name) { return found }
+    }
+    return nil
+  }
 }
 
 extension StoreReaderPool {
   /// The error for a client: if a model that it lacks is in the trash, that says so.
   func namingTrash(in error: any Error, _ routes: [HubRoute], for request: HubRequest) -> any Error {
     for case .model(let name, _) in routes {
-      // The error for a missing revision quotes the trash of the model's former names.
-      if let absence = error as? HubError, absence.code == "RevisionNotFound", !absence.text.hasPrefix(name + "@"),
-        hasHiddenFormerName(name, for: request)
-      {
-        return HubError.noRevision("\(name) has no such branch, tag or version")
-      }
-      guard let absence = error as? HubError, absence == .noModel(name), request.maySee(name),
-        (try? now { try $0.notes.trash(of: name).contains(where: \.isWholeModel) }) == true
+      guard let absence = error as? HubError, absence == .noModel(name),
+        let address = try? now({ registry in
+          try registry.deletedModel(meantBy: name, for: request).map { try registry.address(ofModel: $0) }
+        })
       else { continue }
-      return HubError.inTrash(name, code: absence.code)
+      return HubError.inTrash(address, code: absence.code)
     }
     return error
-  }
-
-  /// Whether the model that a request means once had a name that the caller may not see; true if that cannot be read.
-  private func hasHiddenFormerName(_ name: String, for request: HubRequest) -> Bool {
-    guard request.isLimited else { return false }
-    let formerNames = try? now { try $0.model(meantBy: name, for: request).map($0.notes.formerNames) ?? [] }
-    return formerNames?.allSatisfy(request.maySee) != true
   }
 
   func model(meantBy name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String {

@@ -45,9 +45,10 @@ struct RepoListHandler {
     (members["private"], members["siblings"]) = (
       .bool(request.isPrivate), files?.siblings(withSizes: request.isSet("blobs"))
     )
-    // The four fields below may be absent: clients read that as "none" or "no".
+    // Clients read the absence of these fields as "none", "no" or "not known".
+    let optional = ["pipeline_tag", "library_name", "cardData", "xetEnabled", "hashAlgorithm", "storageVersion"]
     for member in request.all("expand", "expand[]")
-    where members[member] == nil && !["pipeline_tag", "library_name", "cardData", "xetEnabled"].contains(member) {
+    where members[member] == nil && !optional.contains(member) {
       throw HubError.unsupported("expand=\(member)")
     }
     return .object(members)
@@ -60,6 +61,11 @@ struct RepoListHandler {
   /// The version that represents a model in lists: `main`, or a commit of a mirror that was fetched only by id.
   private static func item(_ name: String, _ notes: VersionTable) throws -> Item? {
     try (notes.ref(name, ModelOperation.main)?.id ?? notes.commits(of: name).first?.id).map { (name, $0) }
+  }
+
+  /// The same for a model that is asked for by its name. Without `main`, the newest version represents the model.
+  private static func item(named name: String, _ notes: VersionTable) throws -> Item? {
+    try item(name, notes) ?? notes.history(of: name).first.map { (name, $0.id) }
   }
 
   /// - Returns: the matching items, and the last name scanned as a cursor, which is nil at the end of the list.
@@ -150,7 +156,8 @@ struct RepoListHandler {
   func summariesByName() throws {
     let names = request.all("name").filter { !TrashItem.isPlace($0) && request.maySee($0) }
     guard names.count <= 100 else { throw HubError.tooLarge("a request names at most 100 entries") }
-    let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item($0, registry.notes) } }
+    let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item(named: $0, registry.notes) }
+    }
     let rows = try summarize(items).map { item, members in
       var members = members
       members["branches"] = try branches(of: item.name)
@@ -168,10 +175,13 @@ struct RepoListHandler {
     return .array(
       sorted.prefix(Self.branchCount).map { branch in
         let others = byVersion[branch.id, default: []]
-        // Clients know a mirror's version by the upstream's commit.
-        let commit = others.lazy.compactMap { Mirror.commit(ofBranch: $0.name) }.first ?? branch.id
+        // Clients know a mirror's version by the upstream's commit. The name of its branch has only 40 of the digits.
+        var commit = JSON.string("\(branch.id)")
+        if let key = others.lazy.compactMap({ Mirror.commit(ofBranch: $0.name) }).first {
+          commit = (try? summaries.short(name, branch.id))?.members["sha"] ?? .string("\(key)")
+        }
         let tags = others.filter(\.isTag).prefix(Self.branchCount).map { JSON.string($0.name) }
-        return ["name": .string(branch.name), "commit": .string("\(commit)"), "tags": .array(tags)]
+        return ["name": .string(branch.name), "commit": commit, "tags": .array(tags)]
       })
   }
 
@@ -192,25 +202,31 @@ struct RepoListHandler {
   func trash() throws {
     let (name, revision) = (request.all("name").first, request.all("revision").first)
     guard name != nil || revision == nil else { throw HubError.bad("revision needs name") }
-    let (items, details, length) = try readerPool.read(nil) { registry in
-      let all = try name.map { try registry.trash(of: $0, revision) } ?? registry.notes.trash()
-      let items = all.filter { request.maySee($0.name) }
-      let details = try items.map { item in
+    let (deletions, details, length) = try readerPool.read(nil) { registry in
+      // A hidden name is not looked up, since it may be the former name of a model that the caller may see.
+      let all =
+        try name.map { try request.maySee($0) ? registry.deletions(of: $0, revision) : [] }
+        ?? TrashOwners(registry.notes).deletions()
+      let deletions = all.filter { $0.names.allSatisfy(request.maySee) }
+      let details = try deletions.map(\.item).map { item in
         (
           count: try registry.notes.standings(of: item.place).count(where: \.standing.isFinished),
           face: try registry.face(of: item), size: try registry.byteCount(of: item)
         )
       }
-      return (items, details, registry.length)
+      return (deletions, details, registry.length)
     }
+    let items = deletions.map(\.item)
     let expiries = try items.isEmpty ? [] : readerPool.ownAccess().expiries(of: items, at: length)
     let rows = items.enumerated().map { index, item -> JSON in
       let (count, face, size) = details[index]
       let id: JSON = face.map { .string("\($0.id)") } ?? .null
       return [
-        "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(expiries[index]),
+        "name": .string(deletions[index].name), "time": Summaries.time(item.time),
+        "expiry": Summaries.time(expiries[index]),
         "versions": .count(count), "wholeModel": .bool(item.isWholeModel), "id": id,
-        "message": .string(face?.title ?? ""), "size": .count(size), "writable": .bool(request.mayWrite(item.name)),
+        "message": .string(face?.title ?? ""), "size": .count(size),
+        "writable": .bool(deletions[index].names.allSatisfy(request.mayWrite)),
       ]
     }
     request.answer(.array(rows))

@@ -76,8 +76,7 @@ final class StoreReaderPool: @unchecked Sendable {
 
   func catchUp(for request: HubRequest) throws {
     let client = try client()
-    var access = try borrow { RegistryAccess(.store($0, client: { client })) }
-    access.quotesStatus = !request.isLimited
+    let access = try borrow { RegistryAccess(.store($0, client: { client })) }
     try access.catchUp { try request.transfer.checkWaiting() }
   }
 
@@ -118,9 +117,7 @@ final class StoreReaderPool: @unchecked Sendable {
 
   /// A reader outside the pool, and a client of the node with the caller's permissions, for requests that write.
   func access(for caller: PermissionTable.Bearer?) throws -> RegistryAccess {
-    var access = try access(as: caller?.keyPair ?? anonymousKeyPair)
-    access.quotesStatus = caller?.grant.isLimited != true
-    return access
+    try access(as: caller?.keyPair ?? anonymousKeyPair)
   }
 
   /// Carries out an operation with the caller's permissions, and waits until the operation is signed.
@@ -175,9 +172,8 @@ final class StoreReaderPool: @unchecked Sendable {
 extension HubError {
   static let stillFetching = HubError(503, "the node is still fetching the registry")
 
-  /// - Parameter subject: the name of a model, or `NAME@REVISION`.
-  static func inTrash(_ subject: String, newName: String? = nil, code: String?) -> HubError {
-    let text = "\(subject) is in the trash; \(SignedRegistry.undeleting(subject, as: newName))"
+  static func inTrash(_ address: TrashAddress, code: String?) -> HubError {
+    let text = "\(address.text) is in the trash; \(address.remedy)"
     return HubError(404, text, code: code).warning(text + ", and so does the page Trash of the web UI")
   }
 }
@@ -211,10 +207,8 @@ extension SignedRegistry {
     if let id = try ref(name, revision) { return id }
     try require(name)
     if revision == Self.head { return try resolve(name, ModelOperation.main) }
-    if let id = try? id(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
-    if let (text, newName) = findInTrash(name, revision) {
-      throw HubError.inTrash(text, newName: newName, code: "RevisionNotFound")
-    }
+    if let id = try? presentID(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
+    if let address = findInTrash(name, revision) { throw HubError.inTrash(address, code: "RevisionNotFound") }
     guard try notes.refs(of: name).isEmpty else {
       throw HubError.noRevision("\(name) has no branch, tag or version \(revision)")
     }

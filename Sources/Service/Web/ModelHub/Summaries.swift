@@ -24,7 +24,7 @@ final class Summaries: Sendable {
   private static let short: Set = [
     "_id", "id", "modelId", "entry", "sha", "author", "lastModified", "createdAt", "gated", "disabled", "tags",
     "downloads", "likes",
-    "pipeline_tag", "library_name", "size", "files", "upstream",
+    "pipeline_tag", "library_name", "size", "files", "upstream", "hashAlgorithm", "storageVersion",
   ]
 
   private let readerPool: StoreReaderPool
@@ -115,6 +115,12 @@ final class Summaries: Sendable {
         "keptFiles": .count(count),
       ]
       for (key, value) in snapshot.information where members[key] == nil { members[key] = value }
+      // An upstream may give these two fields only when it is asked for them.
+      if members["hashAlgorithm"] == nil, list.id.isLong { members["hashAlgorithm"] = "sha256" }
+      if members["storageVersion"] == nil, list.files.contains(where: { ContentCheck.obstacle(toChecking: $0) != nil })
+      {
+        members["storageVersion"] = 2
+      }
       for key in ["lastModified", "createdAt"] { members[key] = Self.time(key, of: snapshot) }
       members["tags"] = .array(members["tags"]?.array?.filter { $0.string != nil } ?? [])
       version = commit.kept?.id

@@ -20,14 +20,20 @@ struct UndeleteHandler {
     let access = try readerPool.access(for: request.caller)
     let signed = try access.read()
     let revision = body["revision"]?.nonEmptyText
-    let deletions = try signed.trash(of: name, revision)
-    guard !deletions.isEmpty else {
+    let visible = try signed.deletions(of: name, revision, evenIfTaken: true).filter {
+      $0.names.allSatisfy(request.maySee)
+    }
+    guard !visible.isEmpty else {
       throw HubError(404, "the trash has nothing of \(name)\(revision.map { "@\($0)" } ?? "")")
+    }
+    let deletions = visible.filter { $0.names.allSatisfy(request.mayWrite) }
+    guard !deletions.isEmpty else {
+      throw HubError(403, "the model of these versions now has a name that this token may not write")
     }
     let undeletion = try plan(deletions, as: newName, signed)
     try request.transfer.checkWaiting()
     let restored = try undeletion.carryOut(with: access)
-    guard restored.count == undeletion.items.count else {
+    guard restored.count == undeletion.deletions.count else {
       throw HubError(
         409,
         "not all is back: \(undeletion.target) has other branches or tags of the same names by now, or has just changed"
@@ -36,7 +42,7 @@ struct UndeleteHandler {
     if try access.read().hasTagsAgainstRule(undeletion.target) {
       request.warn("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
     }
-    let ids = try restored.flatMap { try signed.notes.standings(of: $0.place) }.map { JSON.string("\($0.id)") }
+    let ids = try restored.flatMap { try signed.notes.standings(of: $0.item.place) }.map { JSON.string("\($0.id)") }
     request.answer([
       "name": .string(HubName.id(of: undeletion.target)), "entry": .string(undeletion.target), "versions": .array(ids),
     ])
@@ -48,15 +54,18 @@ struct UndeleteHandler {
     let (body, owned) = try request.model(taking: ["revision", "toRepo"])
     guard body["organization"]?.nonEmptyText == nil,
       case let plain = try HubName.name(of: body["name"]?.string ?? "", type: body["type"]?.string),
-      request.mayWrite(plain), try !readerPool.now({ try $0.notes.trash(of: plain) }).isEmpty
+      plain != owned, request.mayWrite(plain),
+      try !readerPool.now({ try $0.deletions(of: plain, nil, evenIfTaken: true) }).isEmpty
     else { return (body, owned) }
     return (body, plain)
   }
 
-  private func plan(_ deletions: [TrashItem], as newName: String?, _ signed: SignedRegistry) throws -> Undeletion {
+  private func plan(
+    _ deletions: [TrashOwners.Deletion], as newName: String?, _ signed: SignedRegistry
+  ) throws -> Undeletion {
     do {
       return try Undeletion(of: deletions, as: newName, in: signed) {
-        try check(target: $0, of: deletions[0].name, isNew: $0 == newName, signed)
+        try check(target: $0, isNew: $0 == newName, signed)
       }
     } catch let obstacle as Undeletion.Obstacle {
       let text =
@@ -65,23 +74,16 @@ struct UndeleteHandler {
           "these versions may be of an earlier model with the name \(name); toRepo names the model that gets them"
         case .nameTaken(let name): "there is another model \(name) by now; toRepo names a free name instead"
         case .noModel(let name, nil):
-          "these are single versions, and there is no model \(name); toRepo names the model that gets them"
-        case .noModel(_, let deletedModel?): "these are single versions; bring back their model \(deletedModel) first"
+          "these are single versions, and there is no model \(name); toRepo must name a model that exists"
+        case .noModel(_, let model?): "these are single versions; bring back their model \(model.text) first"
         }
       throw HubError(409, text)
     }
   }
 
   /// - Parameter isNew: whether the caller has chosen the name.
-  private func check(target: String, of name: String, isNew: Bool, _ signed: SignedRegistry) throws {
-    guard request.maySee(target) else { throw Undeletion.Obstacle.noModel(name, deletedModel: nil) }
-    guard request.mayWrite(target) else {
-      throw HubError(
-        403, "the model of these versions now has a name that this token may not write; toRepo names another model")
-    }
-    guard try signed.entries.get(target) == nil else {
-      return try isNew ? Publication.check(target, isMirror: false, in: signed.notes) : ()
-    }
+  private func check(target: String, isNew: Bool, _ signed: SignedRegistry) throws {
+    guard try signed.entries.get(target) == nil else { return }
     if isNew { try HubName.check(new: target) }
     // Clients ignore the case of names, so they could not tell the two models apart.
     if let other = try signed.notes.name(like: target, among: request.maySee), try signed.has(other), other != target {

@@ -10,8 +10,7 @@ package enum ModelFailure: Error {
   case noModel(String)
   case noVersions(String)
   /// The named model, or `NAME@REVISION`, is in the trash.
-  /// - Parameter newName: that of a renamed model, if another one has its former name.
-  case inTrash(String, newName: String? = nil)
+  case inTrash(TrashAddress)
   case noRevision(String, of: String)
   case ambiguousRevision(String, of: String)
   case badName(flaw: String)

@@ -22,8 +22,6 @@ package struct RegistryAccess {
   }
 
   package let place: Place
-  /// Whether errors quote what the node waits for. Those texts can name any model, so a limited token does not get them.
-  package var quotesStatus = true
   private let view: Fixed32?
 
   /// - Parameter view: the expected key of the view; nil to trust the node.
@@ -109,7 +107,7 @@ package struct RegistryAccess {
 
   /// What the node waits for, as a hint; none if it does not say.
   func waits() -> [String] {
-    guard quotesStatus, let status = nodeStatus(), let place = try? client().place else { return [] }
+    guard let status = nodeStatus(), let place = try? client().place else { return [] }
     let texts = ((status["problems"]?.array ?? []) + (status["waiting"]?.array ?? [])).compactMap { $0["text"]?.string }
     var names = NamesByKey()
     for node in LiveStatus(status).nodes ?? [] { node.name.map { names.add($0, for: [node.key]) } }

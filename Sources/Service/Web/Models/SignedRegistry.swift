@@ -136,7 +136,7 @@ package struct SignedRegistry {
   private func knows(_ text: String) throws -> Bool {
     let (name, revision) = try split(text)
     guard let revision else { return try has(name) }
-    return try (try? id(of: name, revision)).flatMap { try notes.standing(name, $0) }?.isFinished == true
+    return try (try? presentID(of: name, revision)).flatMap { try notes.standing(name, $0) }?.isFinished == true
   }
 
   /// Lets a node catch up with all that is signed, before it says that a model or a version does not exist.
@@ -196,61 +196,28 @@ package struct SignedRegistry {
 
   /// The version that a branch, a tag or the beginning of an id names.
   package func id(of name: String, _ revision: String) throws -> VersionID {
-    if let id = try ref(name, revision) { return id }
+    if let id = try presentID(of: name, revision) { return id }
     let found = try ids(of: name, beginning: revision)
-    if found.count == 1 { return found[0] }
-    if found.isEmpty, let (text, newName) = findInTrash(name, revision) {
-      throw ModelFailure.inTrash(text, newName: newName)
-    }
+    if found.isEmpty, let address = findInTrash(name, revision) { throw ModelFailure.inTrash(address) }
     guard try notes.has(name) else { throw try noVersions(name) }
     throw found.isEmpty ? ModelFailure.noRevision(revision, of: name) : .ambiguousRevision(revision, of: name)
+  }
+
+  /// The same without a search in the trash; nil unless the revision names exactly one version.
+  package func presentID(of name: String, _ revision: String) throws -> VersionID? {
+    if let id = try ref(name, revision) { return id }
+    let found = try ids(of: name, beginning: revision)
+    return found.count == 1 ? found[0] : nil
   }
 
   package func version(_ name: String, _ id: VersionID) throws -> ModelVersion { try notes.requireVersion(name, id) }
 
   package func noVersions(_ name: String) throws -> ModelFailure {
     if try entries.get(name) != nil || unsignedEntry(name) != nil { return .noVersions(name) }
-    return (try? trash(of: name, nil))?.isEmpty == false ? .inTrash(name) : .noModel(name)
+    return (try? notes.trash(of: name))?.isEmpty == false ? .inTrash(TrashAddress(name)) : .noModel(name)
   }
 
-  /// The deletions of a name, the newest first, or those that have a version with this branch, tag or beginning of an id.
-  package func trash(of name: String, _ revision: String?) throws -> [TrashItem] {
-    try notes.trash(of: name).filter { item in
-      guard let revision, try notes.ref(item.place, revision) == nil else { return true }
-      return try !ids(of: item.place, beginning: revision).isEmpty
-    }
-  }
-
-  /// The `NAME@REVISION` under which the trash has a version of a model, which may have been renamed since.
-  ///
-  /// - Returns: with the present name, if the version would otherwise come back to another model of the former name.
-  package func findInTrash(_ name: String, _ revision: String) -> (text: String, newName: String?)? {
-    let names = [name] + ((try? notes.formerNames(of: name)) ?? [])
-    return names.first { (try? trash(of: $0, revision))?.isEmpty == false }.map {
-      ("\($0)@\(revision)", $0.isExactly(name) || (try? entries.get($0)) == nil ? nil : name)
-    }
-  }
-
-  /// The version that stands for a deletion in lists: that of `main`, or else the newest.
-  package func face(of item: TrashItem) throws -> (id: VersionID, title: String)? {
-    try (notes.ref(item.place, ModelOperation.main)?.id ?? history(of: item.place).first?.id).map { id in
-      (id, String(((try? version(item.place, id))?.message ?? "").prefix { !$0.isNewline }))
-    }
-  }
-
-  /// The size of the files of a deletion. Other versions may have them, too.
-  package func byteCount(of item: TrashItem) throws -> UInt64 {
-    try byteCount(onlyOf: Set(notes.standings(of: item.place).map(\.id)), item.place)
-  }
-
-  /// The deletions that match `NAME[@REVISION]`, the newest first.
-  package func trash(naming text: String) throws -> [TrashItem] {
-    let items = try trash(of: text, nil)
-    guard items.isEmpty, let sign = text.lastIndex(of: "@") else { return items }
-    return try trash(of: String(text[..<sign]), String(text[sign...].dropFirst()))
-  }
-
-  private func ids(of name: String, beginning text: String) throws -> [VersionID] {
+  func ids(of name: String, beginning text: String) throws -> [VersionID] {
     guard text.count >= 5, text.allSatisfy(\.isHexDigit) else { return [] }
     if let id = VersionID(text: text) { return try notes.standing(name, id) == nil ? [] : [id] }
     if text.count > 2 * VersionID.byteCount { return try notes.version(ofLongCommit: text, name).map { [$0] } ?? [] }
@@ -259,14 +226,8 @@ package struct SignedRegistry {
     return try own.isEmpty ? notes.commits(of: name).filter { fits($0.commit) }.map(\.id) : own
   }
 
-  /// The finished versions of a model, the newest first. One that cannot be read counts as the oldest.
   package func history(of name: String) throws -> [(id: VersionID, time: UInt64, parent: VersionID?)] {
-    try notes.standings(of: name).filter(\.standing.isFinished).map { id, _ in
-      do { return try notes.version(name, id).map { (id, $0.time, $0.parent) } ?? (id, 0, nil) } catch is DecodingError
-      {
-        return (id, 0, nil)
-      }
-    }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
+    try notes.history(of: name)
   }
 
   /// The size of the files that these versions have, and no other one of the name.
@@ -279,11 +240,6 @@ package struct SignedRegistry {
       }
     }
     return going.reduce(0) { staying.contains($1.key) ? $0 : min($0 + $1.value, 1 << 62) }
-  }
-
-  package static func undeleting(_ text: String, as newName: String? = nil) -> String {
-    let option = newName.map { " --as " + SafeText.word($0) } ?? ""
-    return "`hc-drive undelete\(option) \(SafeText.word(text))` brings it back"
   }
 
   package static func pinning(_ name: String) -> String {

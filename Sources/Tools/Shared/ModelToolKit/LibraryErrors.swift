@@ -76,10 +76,9 @@ extension ModelFailure: ToolErrorConvertible {
         hint: "it may be another registry; `registry-admin key base` on a node prints the key for --base")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
-    case .inTrash(let text, let newName):
+    case .inTrash(let address):
       ToolError(
-        .negative, "\(text) is in the trash",
-        hint: QuotedCommand.aimingAll(in: SignedRegistry.undeleting(text, as: newName), at: .here))
+        .negative, "\(address.text) is in the trash", hint: QuotedCommand.aimingAll(in: address.remedy, at: .here))
     case .noVersions(let name):
       ToolError(
         .negative, "\(name) has no versions", hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(name), at: .here)

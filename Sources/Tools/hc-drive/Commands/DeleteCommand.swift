@@ -39,7 +39,10 @@ struct DeleteCommand: ParsableCommand {
       try delete(name, chosen, access)
       // So a deletion that fails here, and takes effect later, can still be undone.
       let after = try access.read()
-      try access.empty(after.trash(of: name, chosen?.description).filter { !before.contains($0) })
+      try access.empty(
+        after.notes.trash(of: name).filter { item in
+          try !before.contains(item) && chosen.map { try after.has("\($0)", in: item) } ?? true
+        })
       if chosen == nil, try after.entries.get(name) != nil {
         throw ToolError(.temporary, "\(name) is still there: another change has come in between", hint: "run it again")
       }

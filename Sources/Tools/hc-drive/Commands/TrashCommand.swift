@@ -1,8 +1,10 @@
 import ArgumentParser
 import ByteCoding
 import JSON
+import ModelToolKit
 import Models
 import Registry
+import RegistryNode
 import ToolKit
 
 struct TrashCommand: ParsableCommand {
@@ -23,12 +25,14 @@ struct TrashCommand: ParsableCommand {
   func run() throws {
     let access = try registry.open()
     let signed = try empties ? access.readToChange() : access.readFresh()
-    let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? signed.notes.trash()
+    let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? TrashOwners(signed.notes).deletions()
     signed.warnIfBehind()
     if empties, !items.isEmpty {
       let count = try TrashList(items, signed).versionCount()
       // The logs know only whole deletions, and nobody who names one version means to lose others.
-      if let model, !items[0].name.isExactly(ModelName.plain(model)), count > 1 {
+      if let model, ![items[0].name, items[0].item.name].contains(where: { $0.isExactly(ModelName.plain(model)) }),
+        count > 1
+      {
         throw ToolError(
           .refused, "the trash gives up only whole deletions, and those of \(model) have \(count) versions",
           hint:
@@ -37,9 +41,10 @@ struct TrashCommand: ParsableCommand {
       }
       try confirmation.ask(
         "empty the trash of \(counted(items.count, "deletion")), with \(counted(count, "version")), on all nodes")
-      try access.empty(items)
+      try access.empty(items.map(\.item))
     }
-    try TrashList(items, signed).write(options, expiries: empties ? nil : access.expiries(of: items, at: signed.length))
+    try TrashList(items, signed).write(
+      options, expiries: empties ? nil : access.expiries(of: items.map(\.item), at: signed.length))
     if items.isEmpty || empties { Messages.note(items.isEmpty ? "the trash is empty" : "these are gone for good") }
   }
 }
@@ -60,12 +65,14 @@ struct UndeleteCommand: ParsableCommand {
   func run() throws {
     let access = try registry.open()
     let signed = try access.readToChange()
-    let all = try signed.requireTrash(ModelName.plain(model))
+    let all = try signed.requireTrash(ModelName.plain(model), evenIfTaken: true)
     let undeletion: Undeletion
     do { undeletion = try Undeletion(of: all, as: newName, in: signed) } catch let obstacle as Undeletion.Obstacle {
       throw error(for: obstacle)
+    } catch let failure as Publication.Failure {
+      throw ToolError(failure.toolError.status, failure.toolError.message, hint: "--as names another model")
     }
-    let (target, items) = (undeletion.target, undeletion.items)
+    let (target, items) = (undeletion.target, undeletion.deletions)
     let list = TrashList(try undeletion.carryOut(with: access), signed)
     if options.json { try list.write(options) }
     if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
@@ -97,7 +104,7 @@ struct UndeleteCommand: ParsableCommand {
       ToolError(
         .refused, "these are single versions, and there is no model \(name)",
         hint: deletedModel.map {
-          "the model comes first: " + QuotedCommand.aimingAll(in: SignedRegistry.undeleting($0), at: .here)
+          "the model comes first: " + QuotedCommand.aimingAll(in: $0.remedy, at: .here)
         } ?? again + " adds them to another model")
     }
   }
@@ -105,20 +112,20 @@ struct UndeleteCommand: ParsableCommand {
 
 extension SignedRegistry {
   /// - Throws: when there is none.
-  fileprivate func requireTrash(_ text: String) throws -> [TrashItem] {
-    let items = try trash(naming: text)
+  fileprivate func requireTrash(_ text: String, evenIfTaken: Bool = false) throws -> [TrashOwners.Deletion] {
+    let items = try deletions(naming: text, evenIfTaken: evenIfTaken)
     guard items.isEmpty else { return items }
     throw ToolError(.negative, "the trash has nothing of \(text)", hint: "\(here: "hc-drive trash") lists what it has")
   }
 }
 
 private struct TrashList {
-  let items: [TrashItem]
+  let items: [TrashOwners.Deletion]
   private let signed: SignedRegistry
 
-  init(_ items: [TrashItem], _ signed: SignedRegistry) { (self.items, self.signed) = (items, signed) }
+  init(_ items: [TrashOwners.Deletion], _ signed: SignedRegistry) { (self.items, self.signed) = (items, signed) }
 
-  func versionCount() throws -> Int { try items.reduce(0) { try $0 + signed.notes.standings(of: $1.place).count } }
+  func versionCount() throws -> Int { try items.reduce(0) { try $0 + signed.notes.standings(of: $1.item.place).count } }
 
   func write(_ options: OutputOptions, expiries: [UInt64]? = nil) throws {
     let output = Output.standard()
@@ -126,7 +133,8 @@ private struct TrashList {
       .init("DELETED", dropRank: 1), .init("EXPIRES"), .init("ID"), .init("SIZE", .right, dropRank: 2), .init("NAME"),
       .init("WHAT", isCut: true),
     ])
-    for (item, end) in zip(items, expiries ?? items.map(\.expiry)) {
+    for (deletion, end) in zip(items, expiries ?? items.map(\.item.expiry)) {
+      let item = deletion.item
       let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))
       let (size, face) = (try signed.byteCount(of: item), try signed.face(of: item))
       let (id, message) = (face?.id, face?.title ?? "")
@@ -136,12 +144,12 @@ private struct TrashList {
         let names = refs.isEmpty ? "" : " (\(refs.map(\.name).joined(separator: ", ")))"
         table.add(cells: [
           .time(time.dropLast(5) + "Z"), .time(expiry.dropLast(5) + "Z"), .init(id?.short ?? ""), .init(sizeText(size)),
-          .init(item.name), .init(versions + names + (message.isEmpty ? "" : ": " + message)),
+          .init(deletion.name), .init(versions + names + (message.isEmpty ? "" : ": " + message)),
         ])
         continue
       }
       try output.line([
-        "name": .string(item.name), "model": .bool(item.isWholeModel), "deleted": .string(time),
+        "name": .string(deletion.name), "model": .bool(item.isWholeModel), "deleted": .string(time),
         "expires": .string(expiry), "id": id.map { .string("\($0)") } ?? .null, "message": .string(message),
         "size": .integer(Int64(size)), "versions": .array(ids.map { .string("\($0)") }),
         "tags": .array(refs.filter(\.isTag).map { .string($0.name) }),

@@ -150,7 +150,7 @@ struct ModelLookup {
     let unsigned = try registry.isBehind || signed == nil ? registry.unsignedEntry(name) : signed
     guard let entry = signed ?? unsigned else {
       // A proof has no blocks of the trash.
-      if (try? registry.trash(naming: text))?.isEmpty == false { throw ModelFailure.inTrash(text) }
+      if (try? registry.deletions(naming: text))?.isEmpty == false { throw ModelFailure.inTrash(TrashAddress(text)) }
       return nil
     }
     guard revision == nil else { throw try registry.noVersions(name) }

@@ -115,6 +115,11 @@ struct GrantCommand: AuditedCommand {
     if grant.isLimited, others.contains(where: { !$0.isLimited && !$0.hasExpired(at: now) }) {
       Messages.warning("an earlier grant of \(name) still reads everything")
     }
+    if !grant.isLimited, others.contains(where: { $0.isLimited && !$0.hasExpired(at: now) }) {
+      Messages.warning(
+        "this grant reads everything, although another grant of \(name) is limited; only --right read:PREFIX sets a limit"
+      )
+    }
   }
 
   /// Refuses a limit that would not keep the holder from the other models.

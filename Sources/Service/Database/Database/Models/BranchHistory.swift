@@ -26,7 +26,7 @@ extension VersionTable {
       } else if let formerName = try nameLeft(at: sequence, by: branch, id) {
         name = formerName
       } else if let deletion = try deletion(of: branch, name, before: sequence, cut) {
-        sequence = deletion
+        (sequence, name) = deletion
       } else {
         return nil
       }
@@ -47,26 +47,49 @@ extension VersionTable {
     try standing(name, id)?.isFinished != true && outline(of: id, name).continues(outline(of: parent, name))
   }
 
-  /// The former name of a model, if a block writes its branch under a new name. The next block then deletes the old note.
+  /// The former name of a model, if a block writes its branch under a new name.
   private func nameLeft(at sequence: UInt64, by branch: String, _ id: VersionID) throws -> String? {
-    guard sequence + 1 < bee.version, case let next = try bee.get(sequence: sequence + 1), next.value == nil,
-      next.key.starts(with: Self.range.gt ?? []), let (name, subject) = Self.subject(of: next.key),
-      subject == .ref(branch), try VersionTable(bee.at(sequence)).ref(name, branch)?.id == id
+    guard let name = try nameLeft(at: sequence, by: .ref(branch)),
+      try VersionTable(bee.at(sequence)).ref(name, branch)?.id == id
     else { return nil }
     return name
   }
 
-  /// The block that has deleted a branch shortly before `end`; nil if the branch has instead left the name with its model.
-  private func deletion(of branch: String, _ name: String, before end: UInt64, _ cut: Cut) throws -> UInt64? {
-    let key = Self.key(name, .ref(branch))
+  /// A renaming writes each note under the new name, and deletes the old note in the next block. Returns the old name.
+  private func nameLeft(at sequence: UInt64, by subject: Subject) throws -> String? {
+    guard sequence + 1 < bee.version, case let next = try bee.get(sequence: sequence + 1), next.value == nil,
+      next.key.starts(with: Self.range.gt ?? []), let note = Self.subject(of: next.key), note.subject == subject
+    else { return nil }
+    return note.name
+  }
+
+  /// The block that has deleted a model's branch shortly before `end`, and the model's name at that time. The search
+  /// stops at the model's first version, since earlier blocks with the same name are about another model.
+  private func deletion(
+    of branch: String, _ name: String, before end: UInt64, _ cut: Cut
+  ) throws -> (sequence: UInt64, name: String)? {
     let first = min(end, max(2, cut.state + 1, end - min(end, Self.deletionLookBackCount)))
-    guard let found = try (first..<end).reversed().first(where: { try bee.get(sequence: $0).key == key }) else {
-      return nil
+    var name = name
+    for sequence in (first..<end).reversed() {
+      let entry = try bee.get(sequence: sequence)
+      guard entry.key.starts(with: Self.range.gt ?? []), let note = Self.subject(of: entry.key),
+        note.name.isExactly(name)
+      else { continue }
+      if note.subject == .ref(branch) { return try hasLeft(branch, at: sequence) ? nil : (sequence, name) }
+      guard case .version = note.subject, try !VersionTable(bee.at(sequence)).has(name) else { continue }
+      guard let formerName = try nameLeft(at: sequence, by: note.subject) else { return nil }
+      name = formerName
     }
+    return nil
+  }
+
+  /// Whether a block deletes the note of a branch because the branch has left the name with its model.
+  private func hasLeft(_ branch: String, at found: UInt64) throws -> Bool {
+    let key = try bee.get(sequence: found).key
     let written = try bee.get(sequence: found - 1)
     guard written.key.starts(with: Self.range.gt ?? []), Self.subject(of: written.key)?.subject == .ref(branch),
       written.key != key, let id = written.value.flatMap({ Ref(branch, $0) })?.id
-    else { return found }
-    return try nameLeft(at: found - 1, by: branch, id) == nil ? found : nil
+    else { return false }
+    return try nameLeft(at: found - 1, by: branch, id) != nil
   }
 }

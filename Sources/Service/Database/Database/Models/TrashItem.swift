@@ -41,15 +41,19 @@ extension TrashItem: CompactCodable {
 
 extension VersionTable {
   package func trashItem(_ name: String, time: UInt64) throws -> TrashItem? {
-    try value(TrashItem.place(name, time), .deletion).map { try TrashItem(decoding: $0) }
+    try trashItem(at: TrashItem.place(name, time))
   }
 
-  /// The items of one name, or all; the newest first.
+  package func trashItem(at place: String) throws -> TrashItem? {
+    try value(place, .deletion).map { try TrashItem(decoding: $0) }
+  }
+
+  /// The items that were deleted under one name, or all; the newest first.
   package func trash(of name: String? = nil) throws -> [TrashItem] {
     let start = name.map { String(TrashItem.place($0, 0).dropLast(14)) } ?? "\0"
     var (last, items) = (start + String(repeating: "\0", count: 47 - start.utf8.count), [TrashItem]())
     while let place = try self.name(after: last), TrashItem.isPlace(place), place.utf8.starts(with: start.utf8) {
-      try value(place, .deletion).map { items.append(try TrashItem(decoding: $0)) }
+      try trashItem(at: place).map { items.append($0) }
       last = place
     }
     return items.sorted { $0.time > $1.time }

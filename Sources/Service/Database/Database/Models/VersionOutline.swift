@@ -10,6 +10,7 @@ package struct VersionOutline {
   /// How many uploads with the same author and title may be under way at a time.
   private static let overlapCount = 64
 
+  package private(set) var parent: VersionID?
   private var time: UInt64 = 0
   /// The hash of the author and the title.
   private var series: Fixed32?
@@ -28,7 +29,7 @@ package struct VersionOutline {
       if found.start < title.endIndex { (subseries, title) = (hash(), title[..<found.start]) }
     }
     while title.last == " " { title.removeLast() }
-    (time, series) = (version.time, hash())
+    (parent, time, series) = (version.parent, version.time, hash())
   }
 
   private static func part(in line: Substring) -> (number: UInt64, start: String.Index)? {

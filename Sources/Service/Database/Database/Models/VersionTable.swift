@@ -168,6 +168,15 @@ package struct VersionTable {
     try only.map { id in try standing(name, id).map { [(id, $0)] } ?? [] } ?? standings(of: name)
   }
 
+  /// The finished versions of a model, the newest first. One that cannot be read counts as the oldest.
+  package func history(of name: String) throws -> [(id: VersionID, time: UInt64, parent: VersionID?)] {
+    try standings(of: name).filter(\.standing.isFinished).map { id, _ in
+      do { return try version(name, id).map { (id, $0.time, $0.parent) } ?? (id, 0, nil) } catch is DecodingError {
+        return (id, 0, nil)
+      }
+    }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
+  }
+
   package func ref(_ name: String, _ ref: String) throws -> Ref? { try value(name, .ref(ref)).flatMap { Ref(ref, $0) } }
 
   package func refs(of name: String, beginning start: String = "") throws -> [Ref] {

@@ -11,8 +11,9 @@ import Registry
 
 /// Finds the ``Displacements`` in the view, and forgets each version a day after a branch or tag last left it.
 ///
-/// A commit moves a branch to an unfinished version, and a promotion or rollback to a finished one. The view keeps no
-/// record of that, so each node reads it from the view's blocks, and stores what it has found. A node that could not
+/// A commit moves a branch to an unfinished child of the branch's version. Any other move is a release, such as a
+/// promotion, a rollback, or the replacement by an empty branch. The view keeps no record of the kind of a move, so
+/// each node reads that from the view's blocks, and stores what it has found. A node that could not
 /// read some blocks leaves the versions of that time to the other members for a day.
 package struct DisplacedVersions {
   private static let key = "hypertools/displaced"
@@ -152,10 +153,12 @@ package struct DisplacedVersions {
       }
       return displacements.noteRelease(leaving: old)
     }
-    guard try before.standing(change.model, target)?.isFinished != true else {
+    guard try before.standing(change.model, target)?.isFinished != true,
+      case let new = try outline(change.model, target) ?? before.outline(of: target, change.model), new.parent == old
+    else {
       return displacements.noteRelease(leaving: old)
     }
-    let isFurtherPart = try outline(change.model, old).flatMap { try outline(change.model, target)?.continues($0) }
+    let isFurtherPart = try outline(change.model, old).map(new.continues)
     displacements.noteCommit(to: change.key, leaving: old, isFurtherPart: isFurtherPart == true)
   }
 }

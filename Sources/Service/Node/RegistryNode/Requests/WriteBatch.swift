@@ -181,12 +181,26 @@ package struct WriteBatch {
     try claim(collection.name(of: record))
   }
 
-  func claim(_ request: WriteRequest) throws(RegistryFailure) {
+  /// Claims the names of an operation about models. A deletion in the trash counts under its model's present name.
+  private func claim(namesOf operation: ModelOperation) throws {
+    var names = operation.names
+    switch operation {
+    case .undelete(let name, let time, _), .emptyTrash(let name, let time):
+      guard context.grant.prefixes != nil, case let table = VersionTable(records.bee),
+        let item = try table.trashItem(name, time: time)
+      else { break }
+      names.replaceSubrange(..<1, with: try TrashOwners(table).deletion(item).names)
+    default: break
+    }
+    for name in names { try claim(.string(name)) }
+  }
+
+  func claim(_ request: WriteRequest) throws {
     switch request {
     case .changes(let changes, _): for change in changes { try claim(change.value, of: change.collection) }
     // In another order, the program may change other records.
     case .program: try claim(.null)
-    case .model(let operation): for name in operation.names { try claim(.string(name)) }
+    case .model(let operation): try claim(namesOf: operation)
     case .resolution(let resolution):
       for name in resolution.names { try claim(name) }
       // A person may edit a repair, so that it changes other records. Only a caller who may write all records can do that.
