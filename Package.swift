@@ -216,7 +216,7 @@ let package = Package(
       dependencies: [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "QueryIndex", "HTTP",
-        "Conflicts",
+        "Conflicts", "Basics", "Hyperschema",
       ], path: "Sources/Service/Web/RegistryHTTP",
       resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css")]
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
@@ -280,7 +280,7 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
-        "ModelToolKit", "NodeToolKit", "Backups", "SchemaToolKit",
+        "ModelToolKit", "NodeToolKit", "Backups", "SchemaToolKit", "RegistryHTTP",
       ]),
     tool(
       "ab-linearize",

@@ -110,6 +110,10 @@ extension RegistryAdmin: ToolHelp {
     Write a JavaScript node into the folder js-node:
       registry-admin schema export js-node
     """,
+    "schema openapi": """
+    Save the description from which a generator makes a client:
+      registry-admin schema openapi >openapi.json
+    """,
     "schema build": """
     Generate the files in the folder spec:
       registry-admin schema build --from shop.json spec

@@ -12,8 +12,7 @@ struct SchemaCommand: ParsableCommand {
     commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
     subcommands: [
       SchemaInferCommand.self, Show.self, Change.self, SchemaAddCommand.self, SchemaDropCommand.self,
-      SchemaExportCommand.self, Build.self,
-      Check.self, Print.self,
+      SchemaExportCommand.self, SchemaOpenAPICommand.self, Build.self, Check.self, Print.self,
     ])
 }
 

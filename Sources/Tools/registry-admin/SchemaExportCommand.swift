@@ -1,11 +1,9 @@
 import ArgumentParser
-import Autobase
 import Corestore
 import Glibc
 import JSON
 import JavaScriptFiles
 import Registry
-import RegistryNode
 import StoreToolKit
 import ToolKit
 
@@ -53,17 +51,9 @@ struct SchemaExportCommand: ParsableCommand {
     if let from {
       return try .first(DescriptionFile.read(from))
     }
-    let store = try location.openNode(isReadOnly: true)
-    return try store.read {
-      let node = try RegistryNode(store)
-      guard node.base.info.members > 0 else {
-        throw ToolError(
-          .temporary, "this node does not know the schema yet", hint: "start it, and let it connect to a member")
-      }
-      // A JavaScript node gets an extension from the log, at its place in the order.
-      let definition = try node.definition()
-      return definition.isRegistry ? .registry : definition
-    }
+    // A JavaScript node gets an extension from the log, at its place in the order.
+    let definition = try location.signedDefinition()
+    return definition.isRegistry ? .registry : definition
   }
 
   /// - Parameter isUsers: whether users are meant to change the file, so that one that is there must stay.

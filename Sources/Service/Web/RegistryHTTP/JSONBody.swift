@@ -3,9 +3,11 @@ import JSON
 
 /// Reads the body of a request as JSON.
 enum JSONBody {
-  /// Whether it has the media type of RFC 7396.
+  /// The media type of RFC 7396.
+  static let mergePatchType = "application/merge-patch+json"
+
   static func isMergePatch(_ request: HTTPRequest) -> Bool {
-    request.fields["Content-Type"]?.prefix { !"; \t".contains($0) }.lowercased() == "application/merge-patch+json"
+    request.fields["Content-Type"]?.prefix { !"; \t".contains($0) }.lowercased() == mergePatchType
   }
 
   /// - Parameter isFlat: whether the request is an object with a few members.

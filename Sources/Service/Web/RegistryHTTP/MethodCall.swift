@@ -24,12 +24,16 @@ enum MethodCall {
     } else if let method = try definition().method(name) {
       self = .ofDefinition(method)
     } else {
-      let definition = try definition()
-      let common = RegistryMethod.all.map(\.name).filter { definition.isRegistry || !Self.isAboutEntries($0) }
-      let known = common + definition.methodNames.filter { !common.contains($0) } + commands
+      let known = Self.names(in: try definition(), commands: commands)
       throw Refusal(
         .notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known.joined(separator: ", "))")
     }
+  }
+
+  /// All methods that a node with this definition has.
+  static func names(in definition: Definition, commands: [String]) -> [String] {
+    let common = RegistryMethod.all.map(\.name).filter { definition.isRegistry || !isAboutEntries($0) }
+    return common + definition.methodNames.filter { !common.contains($0) } + commands
   }
 
   private static func isAboutEntries(_ name: String) -> Bool {
@@ -44,7 +48,7 @@ enum MethodCall {
     }
   }
 
-  private var storesRecords: Bool {
+  var storesRecords: Bool {
     switch self {
     case .ofDefinition(.put), .ofDefinition(.patch), .ofDefinition(.write): true
     case .typed(let method): ["put-entry", "ensure-entry"].contains(method.name)

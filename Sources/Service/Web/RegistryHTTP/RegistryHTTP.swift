@@ -8,6 +8,7 @@
 /// |---|---|---|
 /// | `/` | GET | the page ``Page`` |
 /// | `/schema` | GET | the definition, from which the paths of records follow: see ``Resource`` |
+/// | `/openapi.json` | GET | the paths of records and calls, for generators of clients: see ``APIDescription`` |
 /// | `/COLLECTION` | GET | records, filtered, page by page; or their number or values: see ``ListKind`` |
 /// | `/COLLECTION/KEY` | GET PUT PATCH DELETE | one record |
 /// | `/COLLECTION/KEY/history` | GET | its changes |

@@ -8,6 +8,7 @@ import Registry
 enum Resource {
   case page
   case schema
+  case openAPI
   case list(RecordForm)
   /// With a text for each field of the key.
   case record(RecordForm, [String])
@@ -28,6 +29,8 @@ enum Resource {
   private static let plain: KeyValuePairs<String, Resource> = [
     "": .page, "schema": .schema, "write": .call(DatabaseMethod.write.name), "changes": .changes, "status": .status,
     "peers": .peers, "health": .health, "ready": .ready, "metrics": .metrics, "graph": .graph,
+    // No collection has a dot in its name.
+    "openapi.json": .openAPI,
   ]
 
   /// Whether every node has paths with this first segment.
@@ -100,27 +103,38 @@ enum Resource {
     }
   }
 
+  /// The right that a request needs, unless it is a call.
+  static func need(of method: String) -> RegistryRights.Need {
+    ["PUT", "PATCH", "POST", "DELETE"].contains(method) ? .write : .read
+  }
+
   static let consistency = "consistency"
 
   /// Reads a query. Where none can ask for another answer, it is ignored: monitors add parameters of their own.
   func parameters(_ given: [(name: String, value: String)], method: String) throws(Refusal) -> Parameters {
+    guard let known = parameterNames(method: method) else { return try Parameters([], known: []) }
+    return try Parameters(given, known: known, fields: filters(method: method).map(\.path))
+  }
+
+  /// The parameters of a query beside its ``filters(method:)``; nil if the query is ignored.
+  func parameterNames(method: String) -> [String]? {
     switch self {
-    case .list where method == "POST": try Parameters(given, known: ["wait", Self.consistency])
-    case .list(let form) where form.isEntries:
-      try Parameters(given, known: EntryPaths.parameters, fields: form.collection.fields.map(\.path))
+    case .list where method == "POST", .record, .call: ["wait", Self.consistency]
+    case .list(let form) where form.isEntries: EntryPaths.parameters
     case .list(let form):
       // A field of that name stays a filter.
-      try Parameters(
-        given,
-        known: RecordSelection.parameters
-          + (form.collection.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency]),
-        fields: form.collection.fields.map(\.path))
-    case .history: try Parameters(given, known: ["limit", "before", "versions", Self.consistency])
-    case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
-    case .changes: try Parameters(given, known: ChangeFeed.parameters)
-    case .conflicts: try Parameters(given, known: ConflictList.parameters)
-    case .record, .call: try Parameters(given, known: ["wait", Self.consistency])
-    default: try Parameters([], known: [])
+      RecordSelection.parameters
+        + (form.collection.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency])
+    case .history: ["limit", "before", "versions", Self.consistency]
+    case .drive: ["limit", "after", Self.consistency]
+    case .changes: ChangeFeed.parameters
+    case .conflicts: ConflictList.parameters
+    default: nil
     }
+  }
+
+  /// The fields by which a query can select records.
+  func filters(method: String) -> [RecordCollection.Field] {
+    if case .list(let form) = self, method != "POST" { form.collection.fields } else { [] }
   }
 }

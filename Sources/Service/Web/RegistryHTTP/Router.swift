@@ -138,6 +138,7 @@ public struct Router: Sendable {
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
+    case .openAPI: return APIDescription.step(commands: commands, access)
     case .list(let form) where request.method == "POST":
       return try RecordRequests.post(form, request, right: right, options: options)
     case .list(let form):
@@ -174,9 +175,7 @@ public struct Router: Sendable {
 
   /// The right that a request needs. The node checks it as well, but only after the body has been read.
   private func need(_ request: HTTPRequest, _ resource: Resource) -> RegistryRights.Need {
-    guard case .call(let name) = resource else {
-      return ["PUT", "PATCH", "POST", "DELETE"].contains(request.method) ? .write : .read
-    }
+    guard case .call(let name) = resource else { return Resource.need(of: request.method) }
     return (try? method(name).need) ?? .read
   }
 

@@ -18,7 +18,7 @@ enum RouteKind: CaseIterable {
     delete
   // The node's own routes.
   case page, ready, schema, list, record, history, drive, changes, status, conflicts, peers, health, metrics, graph
-  case call, outcome
+  case call, outcome, openAPI
 
   /// Requests in the form `METHOD TARGET [BODY]`. `NAME` stands for a model, `HASH` for the SHA-256 of a file, and
   /// `DRIVE` for the key of a drive. The caller may write `nlp/own`.
@@ -88,6 +88,7 @@ enum RouteKind: CaseIterable {
     case .page: ["GET /"]
     case .ready: ["GET /ready", "GET /ready?replicas"]
     case .schema: ["GET /schema"]
+    case .openAPI: ["GET /openapi.json"]
     case .list: ["GET /entries", "GET /entries?search=NAME", "GET /@registry/entry"]
     case .record:
       ["GET /entries/NAME", #"PUT /entries/NAME {"driveKey":"DRIVE","type":"text"}"#, "DELETE /entries/NAME"]
@@ -181,6 +182,7 @@ enum RouteKind: CaseIterable {
       switch resource {
       case .page: .page
       case .schema: .schema
+      case .openAPI: .openAPI
       case .list: .list
       case .record: .record
       case .history: .history

@@ -1,0 +1,86 @@
+import ByteCoding
+import JSON
+import Registry
+
+/// The parameters of queries. ``Resource`` says which ones a route takes; this file says what they hold.
+extension Components {
+  func queryParameters(of resource: Resource, method: String) -> [JSON] {
+    guard let known = resource.parameterNames(method: method) else { return [] }
+    let fields = resource.filters(method: method)
+    // `/entries` also counts some of its filters among the known names.
+    let options = known.filter { name in
+      RecordSelection.parameters.contains(name) || !fields.contains { $0.path.isExactly(name) }
+    }
+    var parameters = options.map { name -> JSON in
+      let (schema, text) = meaning(of: name, in: resource)
+      return Operation.parameter(name, in: "query", schema, text)
+    }
+    for field in fields {
+      let schema = requests.parameter(field.type)
+      // `eq.FIELD` is needed only where the plain name means something else.
+      let exact = (RecordSelection.parameters + ["_"]).containsExactly(field.path) ? "eq." + field.path : field.path
+      parameters.append(Operation.parameter(exact, in: "query", schema, "\(field.path) = this value"))
+      for comparison in Criterion.Comparison.allCases
+      where comparison != .eq && RecordSelection.comparisons.contains(comparison.rawValue) {
+        let (name, text) = ("\(comparison.rawValue).\(field.path)", "\(field.path) \(comparison.sign) this value")
+        parameters.append(Operation.parameter(name, in: "query", schema, text))
+      }
+    }
+    // With a field `id` and a struct `gt` that has an `id`, two filters have one name.
+    var seen: Set<JSON?> = []
+    return parameters.filter { seen.insert($0["name"]).inserted }
+  }
+
+  /// The text is empty for a parameter that this table lacks, which a test notices.
+  private func meaning(of name: String, in resource: Resource) -> (schema: JSON, text: String) {
+    let (text, flag, count) = (JSONSchema.text, JSONSchema.flag, JSONSchema.count)
+    if case .list(let form) = resource, let found = meaning(of: name, inListOf: form) { return found }
+    return switch name {
+    case "wait": (named("wait until") { JSONSchema.choice(["signed"]) }, "Answer when all that was written is final.")
+    case Resource.consistency:
+      (
+        named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) },
+        "The state to read: all that the node has, only what is signed, or a signed state that a majority confirms."
+      )
+    case "limit":
+      (count, "The most items in a page: \(Query.defaultLimit) by default, and up to \(Query.maximumLimit).")
+    case "after": (text, "`next` of the last page.")
+    case "before": (count, "`next` of the last page.")
+    case "versions": (flag, "In a registry, adds the changes of versions, branches and tags.")
+    case "since":
+      (text, "The position after which the feed begins: the id of an event, the ETag of a list, `0` or `now`.")
+    case "collection": (text, "Only the changes of this collection.")
+    case "prefix": (text, "Only the records whose key begins with this text.")
+    default: (text, "")
+    }
+  }
+
+  private func meaning(of name: String, inListOf form: RecordForm) -> (schema: JSON, text: String)? {
+    let (text, flag) = (JSONSchema.text, JSONSchema.flag)
+    let collection = form.extendedCollection ?? form.collection
+    // Not an enum, since generators fail on names that differ only in signs or in case.
+    func example(_ names: [String]) -> JSON {
+      names.isEmpty ? text : text.with("examples", .array(names.map { .string($0) }))
+    }
+    return switch name {
+    case _ where RecordSelection.comparisons.contains(name):
+      (text, "Several values for the comparison \(name), as a JSON object with the names of their fields.")
+    case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
+    case "search": (text, "Words that a record must contain, in any case.")
+    case "after": (text, "`next` of the last page\(form.isEntries ? ": a name, or an object" : ",") as JSON text.")
+    case "reverse": (flag, "The last records first.")
+    case "at": (text, "Read an earlier state: the ETag of a list. It keeps all pages in one state.")
+    case "only.where": (text, "Conditions such as `count>=2 and item=tea`.")
+    case "only.count": (flag, "Answer with the number of records.")
+    case "only.plan": (flag, "Answer with the way in which the records would be found.")
+    case "only.values":
+      (
+        example(([collection.key] + collection.indexes.map(\.key)).map(\.[0].path)),
+        "Answer with the distinct values of this field, which is the first one of the key or of an index."
+      )
+    case "by.field": (example(collection.fields.map(\.path)), "Sort by this field.")
+    case "by.change": (flag, "Sort by the last change, the newest first.")
+    default: nil
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import HTTP
+import JSON
+import Registry
+
+/// The answers to requests that fail. Any operation may get each of them, since the node's codes do not depend on the route.
+enum Failures {
+  /// The statuses that no `FailureCode` has: the server refuses such requests before the node hears of them.
+  private static let ofServer: [HTTPStatus] = [
+    .unauthorized, .requestTimeout, .targetTooLong, .unsupportedMedia, .fieldsTooLarge,
+  ]
+
+  private static let statuses = Set(FailureCode.allCases.compactMap { HTTPStatus(rawValue: $0.httpStatus) } + ofServer)
+    .sorted { $0.rawValue < $1.rawValue }
+
+  static let references: [(status: HTTPStatus, response: JSON)] = statuses.map {
+    ($0, ["$ref": .string("#/components/responses/" + name(of: $0))])
+  }
+
+  static func responses(_ components: Components) -> JSON {
+    let error = components.named("api error") {
+      let code = JSONSchema.text.described("Says what has failed. Later releases and commands may have further codes.")
+      return JSONSchema.object([("error", JSONSchema.text), ("code", code)], required: ["error", "code"])
+    }
+    let responses = statuses.map { status -> (String, JSON) in
+      let codes = FailureCode.allCases.filter { $0.httpStatus == status.rawValue }.map(\.rawValue)
+      let text = meaning(of: status) + (codes.isEmpty ? "" : " Among its codes: \(codes.joined(separator: ", ")).")
+      let headers: [Header] = status == .unavailable ? [.retryAfter] : status == .gatewayTimeout ? [.link] : []
+      return (name(of: status), Operation.response(text, error, headers: headers))
+    }
+    return .object(JSONObject(responses))
+  }
+
+  private static func name(of status: HTTPStatus) -> String { UniqueNames.camelCase("\(status)", isType: true) }
+
+  private static func meaning(of status: HTTPStatus) -> String {
+    switch status {
+    case .badRequest: "The request is wrong."
+    case .unauthorized: "The request needs a token, or its token is unknown or has expired."
+    case .forbidden: "The token lacks the permission, or the request comes from a foreign page."
+    case .notFound: "There is no such record, method or state."
+    case .requestTimeout: "The request did not arrive in time."
+    case .conflict: "The present state of the database does not allow the request."
+    case .gone: "The node no longer has the state or the history that the request needs."
+    case .preconditionFailed: "A condition does not hold."
+    case .tooLarge, .targetTooLong, .fieldsTooLarge: "A part of the request is too large."
+    case .unsupportedMedia: "The body is compressed, or is a merge patch that some member may not know."
+    case .unavailable: "Try again later, or at another node."
+    case .gatewayTimeout: "The wait has ended. A write stays stored, so do not repeat it."
+    default: "The node, a program or a command has failed."
+    }
+  }
+}
