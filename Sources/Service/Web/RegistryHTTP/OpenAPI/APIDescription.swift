@@ -47,7 +47,7 @@ package struct APIDescription: Sendable {
         guard var operation = try operation(method, of: resource, components) else { continue }
         // `/write` is also a call, and has the plainer name.
         if path.first == "calls" { (operation.name, operation.tag) = ("call " + operation.name, "calls") }
-        let query = components.queryParameters(of: resource, method: method)
+        let query = components.queryParameters(of: resource, method: method, writes: operation.need != .read)
         item[method.lowercased()] = operation.json(
           id: ids.take(UniqueNames.camelCase(operation.name, isType: false)), query: query, isOpen: isOpen)
       }

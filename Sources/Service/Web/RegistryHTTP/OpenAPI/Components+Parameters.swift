@@ -4,14 +4,15 @@ import Registry
 
 /// The parameters of queries. ``Resource`` says which ones a route takes; this file says what they hold.
 extension Components {
-  func queryParameters(of resource: Resource, method: String) -> [JSON] {
+  func queryParameters(of resource: Resource, method: String, writes: Bool) -> [JSON] {
     guard let known = resource.parameterNames(method: method) else { return [] }
     let fields = resource.filters(method: method)
     // `/entries` also counts some of its filters among the known names.
     let options = known.filter { name in
       RecordSelection.parameters.contains(name) || !fields.contains { $0.path.isExactly(name) }
     }
-    var parameters = options.map { name -> JSON in
+    // The server takes either of these two, but not both. `wait` is meant for writes, and `consistency` for reads.
+    var parameters = options.filter { $0 != (writes ? Resource.consistency : "wait") }.map { name -> JSON in
       let (schema, text) = meaning(of: name, in: resource)
       return Operation.parameter(name, in: "query", schema, text)
     }
@@ -36,7 +37,7 @@ extension Components {
     let (text, flag, count) = (JSONSchema.text, JSONSchema.flag, JSONSchema.count)
     if case .list(let form) = resource, let found = meaning(of: name, inListOf: form) { return found }
     return switch name {
-    case "wait": (named("wait until") { JSONSchema.choice(["signed"]) }, "Answer when all that was written is final.")
+    case "wait": (named("wait until") { JSONSchema.choice(["signed"]) }, "Answer when the write is final.")
     case Resource.consistency:
       (
         named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) },

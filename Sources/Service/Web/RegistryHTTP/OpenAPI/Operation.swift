@@ -61,7 +61,9 @@ struct Operation {
   }
 
   mutating func take(_ headers: Header...) {
-    parameters += headers.map { Self.parameter($0.rawValue, in: "header", JSONSchema.text, $0.text) }
+    parameters += headers.map {
+      Self.parameter($0.rawValue, in: "header", JSONSchema.text.with("minLength", 1), $0.text)
+    }
   }
 
   private static func content(_ bodies: [(String, JSON)]) -> JSON {

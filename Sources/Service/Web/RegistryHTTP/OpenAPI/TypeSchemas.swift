@@ -53,14 +53,7 @@ struct TypeSchemas {
   }
 
   func schema(_ field: FieldDefinition) -> JSON {
-    let value =
-      if field.array == true {
-        JSONSchema.array(item(field.type))
-      } else if field.record == true {
-        components.named("\(scope)\(field.type) map\(direction == .request ? " input" : "")") {
-          JSONSchema.map(item(field.type))
-        }
-      } else { schema(field.type) }
+    let value = field.array == true ? JSONSchema.array(item(field.type)) : schema(field.type)
     return direction == .request && field.required != true ? JSONSchema.orNull(value) : value
   }
 
