@@ -138,7 +138,7 @@ public struct Router: Sendable {
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
-    case .openAPI: return APIDescription.step(commands: commands, access)
+    case .openAPI: return openAPI
     case .list(let form) where request.method == "POST":
       return try RecordRequests.post(form, request, right: right, options: options)
     case .list(let form):
@@ -218,6 +218,16 @@ public struct Router: Sendable {
         object["freeBytes"] = .integer(Int64(clamping: free))
       }
       return .json(.object(object))
+    }
+  }
+
+  /// Asks `describe` first, which waits until a node that has just joined knows its database.
+  private var openAPI: Step {
+    .ask(Self.describe) { result in
+      .continuing {
+        _ = try result.refusing()
+        return APIDescription(try observer.node.definition(), commands: commands, access).step
+      }
     }
   }
 

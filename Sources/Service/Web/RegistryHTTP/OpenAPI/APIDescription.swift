@@ -22,16 +22,16 @@ package struct APIDescription: Sendable {
   /// Describes a node that has no commands and no public path, and that wants a token for each request.
   package init(_ definition: Definition) { self.definition = definition }
 
-  /// Answers `GET /openapi.json`. The node first makes sure that it has its schema, as for `/schema`.
-  static func step(commands: [String], _ access: Access) -> Step {
-    .look("http-openapi") { service in
-      var description = APIDescription(try service.node.definition())
-      (description.commands, description.isOpen) = (commands, access.isOpen)
-      description.publicPath = access.address?.path ?? ""
-      // The document grows with the schema, so another thread than the node's makes it.
-      let failure = Refusal(.serverError, "ERROR", "the node cannot describe one of its routes")
-      return .more(.work({ [description] in try? .json(description.json()) }, otherwise: .answer(failure.response)))
-    }
+  /// Describes a running node.
+  init(_ definition: Definition, commands: [String], _ access: Access) {
+    (self.definition, self.commands) = (definition, commands)
+    (publicPath, isOpen) = (access.address?.path ?? "", access.isOpen)
+  }
+
+  /// Answers `GET /openapi.json`. The document grows with the schema, so another thread than the node's makes it.
+  var step: Step {
+    let failure = Refusal(.serverError, "ERROR", "the node cannot describe one of its routes")
+    return .work({ try? .json(json()) }, otherwise: .answer(failure.response))
   }
 
   package func json() throws -> JSON {

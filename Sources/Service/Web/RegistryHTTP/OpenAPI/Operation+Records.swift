@@ -9,7 +9,7 @@ extension Operation {
   static func variables(of collection: RecordCollection) -> [String] {
     var names = UniqueNames()
     return collection.key.map { field in
-      let name = String(field.path.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" })
+      let name = UniqueNames.words(in: field.path).joined(separator: "_")
       return names.take(name.first?.isLetter == true ? name : "key_" + name)
     }
   }

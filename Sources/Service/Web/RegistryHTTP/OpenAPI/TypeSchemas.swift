@@ -111,10 +111,11 @@ struct TypeSchemas {
       return shortFixedSize(ofType: type).map { Self.hex(byteCount: $0) } ?? Self.integer(bits: bits, isSigned: false)
     }
     switch primitive {
-    case .uint, .uint8, .uint16, .uint24, .uint32, .uint40, .uint48, .uint56, .uint64, .uint32be, .uint64be, .lexint:
+    case .uint, .uint8, .uint16, .uint24, .uint32, .uint40, .uint48, .uint56, .uint64, .uint32be, .uint64be:
       return Self.integer(bits: bits, isSigned: false)
     case .int, .int8, .int16, .int24, .int32, .int40, .int48, .int56, .int64:
       return Self.integer(bits: bits, isSigned: true)
+    case .lexint: return Self.integer(bits: 32, isSigned: false)
     case .port: return Self.integer(bits: 16, isSigned: false)
     case .uint8array, .uint16array, .uint32array: return JSONSchema.array(Self.integer(bits: bits, isSigned: false))
     case .int8array, .int16array, .int32array: return JSONSchema.array(Self.integer(bits: bits, isSigned: true))
@@ -122,7 +123,8 @@ struct TypeSchemas {
     case .float32array, .float64array: return JSONSchema.array(JSONSchema.number)
     case .biguint64, .biguint, .bigint64, .bigint:
       let digits = JSONSchema.text(matching: type.hasPrefix("bigint") ? "-?[0-9]+" : "[0-9]+")
-      return direction == .answer ? digits : JSONSchema.either([digits, ["type": "integer"]])
+      // An optional field without a value reads as the number 0.
+      return JSONSchema.either([digits, direction == .answer ? JSONSchema.integer(0...0) : ["type": "integer"]])
     case .bool: return JSONSchema.flag
     case .string, .utf8, .ucs2, .utf16le, .ascii, .hex, .base64, .ip, .ipv4, .ipv6: return JSONSchema.text
     case .fixed32: return Self.key(direction)

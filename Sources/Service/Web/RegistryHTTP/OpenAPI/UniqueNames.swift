@@ -13,9 +13,12 @@ struct UniqueNames {
     return name
   }
 
-  /// Joins the letters and digits of some words: `order-line page` becomes `OrderLinePage`, or `orderLinePage`.
+  /// The runs of letters and digits in ASCII, which names can have in any language.
+  static func words(in text: String) -> [Substring] { text.split { !$0.isASCII || !$0.isLetter && !$0.isNumber } }
+
+  /// Joins words: `order-line page` becomes `OrderLinePage`, or `orderLinePage`.
   static func camelCase(_ text: String, isType: Bool) -> String {
-    var words = text.split { !$0.isASCII || !$0.isLetter && !$0.isNumber }
+    var words = words(in: text)
     if words.first?.first?.isLetter != true { words.insert("type", at: 0) }
     let joined = words.map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined()
     return isType ? joined : joined.prefix(1).lowercased() + joined.dropFirst()
