@@ -56,6 +56,11 @@ extension RecordCollection {
     members.firstIndex { $0.name.isExactly(name) }.map { allows(.require(.eq), at: $0) } ?? false
   }
 
+  /// Whether a patch can add to this field.
+  package func takesSums(_ name: String) -> Bool {
+    members.firstIndex { $0.name.isExactly(name) }.map { allows(.add, at: $0) } ?? false
+  }
+
   /// Reads the key and the fields to change. A field with a single value can have `{"add": 1}`, `{"set": …}`, and conditions
   /// like `{"gte": 1}`. For other fields there are the ``PatchSection``s.
   package func patch(_ json: JSON) throws(FormError) -> Change {

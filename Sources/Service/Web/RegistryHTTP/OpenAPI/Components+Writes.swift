@@ -104,9 +104,3 @@ extension Components {
     }
   }
 }
-
-extension RecordCollection {
-  func takesSums(_ name: String) -> Bool {
-    ["uint", "int", "float64"].contains(types.structure(type)?.fields.first { $0.name.isExactly(name) }?.type)
-  }
-}
