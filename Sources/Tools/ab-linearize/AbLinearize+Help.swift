@@ -31,7 +31,7 @@ extension AbLinearize: ToolHelp {
     "explain": """
     Find out which write to record 1 of the collection orders has won:
       ab-linearize explain --record orders 1
-    Explain the position of the second log entry of the node named a:
+    Explain the place of the second log entry of the node named a:
       ab-linearize explain a:2
     """,
     "graph": """

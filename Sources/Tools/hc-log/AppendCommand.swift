@@ -32,7 +32,8 @@ struct AppendCommand: ParsableCommand {
   @Option(name: .customLong("limit"), help: ArgumentHelp("The maximum size of a record.", valueName: "size"))
   var limit = SizeArgument(bytes: Hypercore.maximumBlockSize)
 
-  @Option(name: .customLong("batch"), help: ArgumentHelp("Commit at most this many records at once.", valueName: "n"))
+  @Option(
+    name: .customLong("batch"), help: ArgumentHelp("Append at most this many records in each commit.", valueName: "n"))
   var batch = 1000
 
   @Option(
@@ -40,7 +41,7 @@ struct AppendCommand: ParsableCommand {
     help: ArgumentHelp("Skip the first records of the input: those that an earlier run appended.", valueName: "n"))
   var skip: UInt64 = 0
 
-  @Flag(name: .customLong("acks"), help: "Write the log's length after each commit.")
+  @Flag(name: .customLong("acks"), help: "Print the log's length after each commit.")
   var acks = false
 
   @Argument(help: "The log: its name or key.")
@@ -72,7 +73,8 @@ struct AppendCommand: ParsableCommand {
     let target = try log.findToChange(in: store, at: location)
     if try unlessAbsent({ try Drive.isDrive(target, in: store) }) == true {
       throw ToolError(
-        .refused, "\(log.text) is the list of files of a drive, which could not be read after a foreign block",
+        .refused,
+        "\(log.text) is the list of files of a drive, and appending other data would make that list unreadable",
         hint: "\(here: "hc-drive put DRIVE PATH FILE") adds a file")
     }
     try log.rememberNamespace(in: store)
@@ -123,7 +125,7 @@ struct AppendCommand: ParsableCommand {
     let passed = skip > 0 ? ", after \(counted(skip, "skipped one"))" : ""
     return PartlyDone(
       error, done: "\(counted(count, "record is", "records are")) in \(log.text)\(passed), and none after them",
-      next: "the same input with --skip \(skip + count) continues after them")
+      next: "to append the rest, give the same input again with --skip \(skip + count)")
   }
 }
 

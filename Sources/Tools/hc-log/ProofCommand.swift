@@ -14,7 +14,7 @@ struct ProofCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("check"), help: "Read a proof, check it, and write its block.")
+  @Flag(name: .customLong("check"), help: "Read a proof, check it, and print its block.")
   var check = false
 
   @Option(

@@ -8,7 +8,7 @@ import ToolKit
 
 struct TruncateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "truncate", abstract: "Drop the end of a log and sign the rest as a new fork.")
+    commandName: "truncate", abstract: "Drop the last blocks of a log, and sign the shorter log as a new fork.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

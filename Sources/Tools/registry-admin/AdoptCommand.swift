@@ -13,6 +13,7 @@ struct AdoptCommand: ParsableCommand {
   var isDryRun = false
 
   @Flag(
-    name: .customLong("force"), help: "Adopt the store even if the original still exists; that must never run again.")
+    name: .customLong("force"),
+    help: "Adopt the store even if the original still exists; the original must never run again.")
   var isForced = false
 }

@@ -21,7 +21,9 @@ extension AuditedCommand {
   func performAudited() throws {
     guard !isDryRun, let directory = try? location.resolve().path else { return try perform() }
     // The change may hold even if the command is killed.
-    if !line("STARTED").leave(in: directory) { Messages.warning("the node's audit log will lack this command") }
+    if !line("STARTED").leave(in: directory) {
+      Messages.warning("this command will not be recorded in the node's audit log")
+    }
     var result = "FAILED"
     defer { line(result).leave(in: directory) }
     if NodeLock.holder(directory: directory) != nil, let store = try? location.openNode(isReadOnly: true) {

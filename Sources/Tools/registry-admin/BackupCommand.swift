@@ -23,7 +23,9 @@ struct BackupCommand: ParsableCommand {
     help: "Save what can be read of a damaged store, and report the damage.")
   var allowsDamage = false
 
-  @Flag(name: .customLong("force"), help: "Replace a backup that has records, models or programs which this one lacks.")
+  @Flag(
+    name: .customLong("force"),
+    help: "Overwrite an existing backup even if it has records, models or programs that the new one lacks.")
   var isForced = false
 
   @Option(
@@ -39,7 +41,7 @@ struct BackupCommand: ParsableCommand {
   var keptAge: DurationArgument?
 
   @Flag(
-    name: .customLong("scrub"), help: "First read the next part of the repository back, to replace what is damaged.")
+    name: .customLong("scrub"), help: "First verify the next part of the repository, and replace damaged files.")
   var scrubs = false
 
   @Flag(name: .customLong("discontinue"), help: "Make no backup, but tell all nodes that no more are expected.")
@@ -54,11 +56,11 @@ struct BackupCommand: ParsableCommand {
     if discontinues {
       guard target != nil || repository != nil || keptAge != nil || scrubs || hasSecrets || allowsDamage || isForced
       else { return }
-      throw ValidationError("--discontinue makes no backup, and excludes a file and the options of one.")
+      throw ValidationError("--discontinue makes no backup, so it takes no file and no other backup options.")
     }
     if target == nil, repository == nil { throw ValidationError("Missing expected argument '<file>'") }
     if repository != nil, target != nil || isForced {
-      throw ValidationError("--repository excludes a file and --force.")
+      throw ValidationError("--repository cannot be combined with a file or --force.")
     }
     if repository == nil, keptAge != nil || scrubs {
       throw ValidationError("\(scrubs ? "--scrub" : "--keep-within") needs --repository.")

@@ -25,7 +25,9 @@ struct CompactCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("drop-hashes"),
-    help: "Also delete the hashes of the deleted history. A JavaScript reader that is older must then start afresh.")
+    help:
+      "Also delete the hashes of the deleted history. A JavaScript reader that is further behind must then start afresh."
+  )
   var dropsHashes = false
 
   @Flag(name: .customLong("dry-run"), help: "Say what would be deleted, and delete nothing.")
@@ -96,7 +98,7 @@ struct CompactCommand: AuditedCommand {
     if let obstacle = report.obstacle { Messages.hint(Self.remedy(obstacle)) }
     if report.filesKeepSpace {
       Messages.warning(
-        "the files keep some of the space, and deleted bytes in it: run this again when readers have ended")
+        "the store's files still hold some of the deleted bytes: run this again when readers have ended")
     }
   }
 
@@ -118,7 +120,7 @@ struct CompactCommand: AuditedCommand {
         hint: "it takes a length, not a date; --keep-history of a node deletes by age")
     case .overtaken:
       ToolError(
-        .temporary, "the indexers have changed meanwhile, or another compaction was first", hint: "run it again")
+        .temporary, "the indexers have changed meanwhile, or another compaction finished first", hint: "run it again")
     case .diskFull(let need):
       ToolError(
         .localIO, "no space left to compact \(directory); no record is lost",

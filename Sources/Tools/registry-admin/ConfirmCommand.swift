@@ -41,7 +41,9 @@ struct ConfirmCommand: AuditedCommand {
         .refused, "\(options.text(key)) is not a writer", hint: "\(here: "registry-admin status") lists the writers")
     }
     if try node.isPlainWriter(local) {
-      Messages.warning("this node has no vote, so the confirmation holds only here; the others take that of an indexer")
+      Messages.warning(
+        "this node has no vote, so the confirmation applies only here; other nodes accept only an indexer's confirmation"
+      )
     }
     if !isDryRun { try node.confirm(Confirmations(keys)) }
     return keys

@@ -16,7 +16,8 @@ struct FetchProgramsCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
 
   @Argument(
-    help: ArgumentHelp("Fetch these instead, for a schema that is not set yet.", valueName: "name@version=sha256"))
+    help: ArgumentHelp(
+      "Fetch these programs instead, for a schema that is not set yet.", valueName: "name@version=sha256"))
   var pins: [String] = []
 
   @Flag(name: .customLong("dry-run"), help: "Say what would be installed, and install nothing.")

@@ -35,7 +35,7 @@ struct InviteCommand: AuditedCommand {
 
   func validate() throws {
     guard [lifetime != nil || isPlain, lists, withdrawn != nil].count(where: \.self) < 2 else {
-      throw ValidationError("--list and --withdraw make no invitation, and take no other option")
+      throw ValidationError("--list and --withdraw cannot be combined with any other option")
     }
     if lifetime?.milliseconds == 0 { throw ValidationError("--expires needs a time above 0") }
   }
@@ -60,11 +60,12 @@ struct InviteCommand: AuditedCommand {
     let directory = try location.resolve().path
     guard let live = LiveStatus.ask(directory: directory).status else {
       throw ToolError(
-        .temporary, "no node answers on this store", hint: "a new node joins through it, so start it first")
+        .temporary, "no node answers on this store",
+        hint: "a new node joins through this store's node, so start that node first")
     }
     let hints = ["start it with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
     guard live.canBeReached else {
-      throw ToolError(.refused, "the node has no address at which a new one could reach it", hints: hints)
+      throw ToolError(.refused, "the node has no address at which a new node could reach it", hints: hints)
     }
     try location.catchUp(live)
     let (invitation, item) = try store.write {
@@ -91,7 +92,7 @@ struct InviteCommand: AuditedCommand {
     guard let index = all.items.firstIndex(where: { item in secret.map(item.matches) ?? (item.id == text) }) else {
       throw ToolError(
         .negative, "this node has no such invitation",
-        hint: "\(here: "registry-admin invite --list") shows those that it has")
+        hint: "\(here: "registry-admin invite --list") lists this node's invitations")
     }
     if let user = all.items[index].user, try PendingJoins(node).all().contains(user) {
       try PendingJoins(node).forget(user)

@@ -12,7 +12,7 @@ struct KeyCommand: ParsableCommand {
 
   enum Kind: String, CaseIterable, ExpressibleByArgument { case base, local, server, view, system }
 
-  @Argument(help: "The key of the database, of this node's log, of its server, of the view, or for --system.")
+  @Argument(help: "Which key: that of the database, this node's log, its server, the view, or the key for --system.")
   var kind: Kind
 
   @OptionGroup var location: StoreLocation

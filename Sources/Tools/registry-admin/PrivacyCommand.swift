@@ -19,7 +19,7 @@ struct PrivacyCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Go on even if that may lock out indexers whose votes are needed, or ends the limits of tokens.")
+    help: "Go on even if the change may lock out needed indexers, or lifts the read limits of tokens.")
   var isForced = false
 
   @Argument(help: "The new setting, for all nodes of the database.")
@@ -57,7 +57,7 @@ struct PrivacyCommand: AuditedCommand {
     try output.flush()
     guard isPrivate, !open.isEmpty else { return }
     Messages.warning(
-      "these members are not known to keep it private, as no earlier release and no other program does: "
+      "these members are not known to keep it private, since earlier releases and other software ignore the setting: "
         + open.joined(separator: ", "))
   }
 

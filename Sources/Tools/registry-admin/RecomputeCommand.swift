@@ -18,7 +18,8 @@ struct RecomputeCommand: AuditedCommand {
   var isDryRun = false
 
   @Flag(
-    name: .customLong("force"), help: "Recompute even if a member that is down may have signed the same as this node.")
+    name: .customLong("force"),
+    help: "Recompute even if a member that is down may have signed the same view as this node.")
   var isForced = false
 
   func perform() throws {
@@ -50,7 +51,7 @@ struct RecomputeCommand: AuditedCommand {
         "an indexer that is not heard of may have signed the same view as this node, which would make it final",
         hints: [
           "start the missing indexers: the node that differs then takes the majority's state",
-          "--force does it anyway; that is safe if they were down before the views parted",
+          "--force does it anyway; that is safe if they were down before the views diverged",
         ])
     }
     // The new result needs a new signature in the log, which another machine writes, too.

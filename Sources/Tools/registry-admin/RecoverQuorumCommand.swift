@@ -9,10 +9,13 @@ struct RecoverQuorumCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("dry-run"), help: "Show which nodes would decide and what is given up, and change nothing.")
+  @Flag(
+    name: .customLong("dry-run"), help: "Show which indexers would remain and what would be lost, and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Recover even if enough indexers may be up, or if no running node can tell.")
+  @Flag(
+    name: .customLong("force"),
+    help: "Recover even if enough indexers may be up, or if no node runs here to check that.")
   var isForced = false
 
   @Argument(

@@ -9,7 +9,8 @@ struct RestoreCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   @Flag(
-    name: .customLong("as-writer"), help: "Print the command that gives the new node the old one's place as a writer.")
+    name: .customLong("as-writer"), help: "Print the command with which the new node replaces the old node as a writer."
+  )
   var asWriter = false
 
   @Flag(
@@ -19,7 +20,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("new-cluster"),
-    help: "After the loss of all nodes: make a node that writes and decides alone; needs --force.")
+    help: "After the loss of all nodes: create a node that is the only indexer; needs --force.")
   var isNewCluster = false
 
   @Option(

@@ -29,7 +29,7 @@ struct SchemaAddCommand: AuditedCommand {
       json = try table.describe(survey)
     } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
-        .usage, "\(table.source) is a schema file, which has its names and types",
+        .usage, "\(table.source) is a schema file, which already defines its names and types",
         hint: "give \(option) to `registry-admin schema infer FILE`")
     }
     let addition = try Description(json, name: table.source)

@@ -5,7 +5,7 @@ import ToolKit
 
 struct StageOptionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "stage-options", abstract: "Print those options of run that a stage takes, quoted for a shell.",
+    commandName: "stage-options", abstract: "Print the options of `run` that one stage takes, quoted for a shell.",
     shouldDisplay: false)
 
   @Argument(help: "peers, order or calls; init; check, for `rpc-serve --check`; or last-run.")

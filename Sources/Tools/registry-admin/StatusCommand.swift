@@ -14,7 +14,8 @@ struct StatusCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   @Flag(
-    name: .customLong("wait-synced"), help: "First wait until this node has all that peers have of the writers' logs.")
+    name: .customLong("wait-synced"),
+    help: "First wait until this node has fetched all log entries that its peers have.")
   var waitSynced = false
 
   @Flag(name: .customLong("wait-indexed"), help: "First wait until everything that this node has is final and signed.")

@@ -77,7 +77,7 @@ struct RPCServe: ToolCommand {
 
   @Option(
     name: .customLong("trash"),
-    help: ArgumentHelp("How long models that callers delete stay in the trash (default: 7d).", valueName: "time"))
+    help: ArgumentHelp("How long models deleted by callers stay in the trash (default: 7d).", valueName: "time"))
   var trashTime: DurationArgument?
 
   @Option(
@@ -280,7 +280,8 @@ struct RPCServe: ToolCommand {
         .usage, "other machines can reach \(place), but no option says which callers may write",
         hints: (keyFile == nil ? [Self.grantHint] : []) + [
           "--allow-write KEY and --admin KEY let one caller write; `rpc-call --make-identity FILE` makes such a key",
-          "--rights FILE names many, and can change while the node runs", "--open-write lets every caller write",
+          "--rights FILE names many callers, and the file can change while the node runs",
+          "--open-write lets every caller write",
         ])
     }
   }

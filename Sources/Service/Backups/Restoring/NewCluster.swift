@@ -56,7 +56,7 @@ package struct NewCluster {
     guard let found = try Completeness(store), found.hasRecords else {
       throw BackupFailure(
         .integrity, "the backup lacks records: its node had not fetched all of the view",
-        hint: "take another backup, or restore this one without --new-cluster beside a node that has them")
+        hint: "take another backup, or restore this one without --new-cluster beside a node that has those records")
     }
     return found
   }

@@ -73,7 +73,7 @@ struct SavedModel {
   func copyFiles(of version: ModelVersion, to target: Corestore) throws {
     let conflict = BackupFailure(
       .integrity, "the drive \(KeyIdentifier.encode(version.drive)) has another history here than in the snapshot",
-      hint: "restore the snapshot into a new store, get the files there, and publish them")
+      hint: "restore the snapshot into a new store, download the files from that store, and publish them again")
     guard try LogCopy(version.drive, from: store, to: target)?.copyBlocks(0..<version.list.length) == true else {
       throw conflict
     }

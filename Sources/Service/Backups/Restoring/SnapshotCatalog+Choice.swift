@@ -44,7 +44,7 @@ extension SnapshotCatalog {
       let summary = snapshot.summary
       if summary?.facts.cluster != lines[0].last?.summary?.facts.cluster {
         reporter.warning(
-          "snapshot \(snapshot.number) is of a restored cluster; \(path) also has those of another cluster")
+          "snapshot \(snapshot.number) comes from a restored cluster; \(path) also has those of another cluster")
       }
       if let later = lines[0].drop(while: { $0.path != snapshot.path }).first(where: {
         $0.summary?.time ?? 0 > summary?.time ?? 0

@@ -147,7 +147,8 @@ package struct StoreRestoration {
       }
       guard !isForced else { return }
       throw BackupFailure(
-        .refused, "bringing back a store needs --force", hint: "give it only if the old store is never written again")
+        .refused, "bringing back a store needs --force",
+        hint: "give --force only if nothing will ever write to the old store again")
     }
     guard manifest.hasSecrets else {
       throw BackupFailure(
@@ -173,7 +174,7 @@ package struct StoreRestoration {
     guard isForced else {
       throw BackupFailure(
         .refused, "bringing back a writer needs --force; \(length)",
-        hints: ["give it only after you asked all peers, and if the old node never runs again"] + advice)
+        hints: ["give --force only after you have asked all peers, and if the old node will never run again"] + advice)
     }
   }
 }

@@ -165,7 +165,7 @@ package struct Backup {
     }
     guard hasSecrets, let first = paths.first, paths.allSatisfy(isOpen) else { return }
     reporter.warning("the file system of \(first) does not keep the secrets private: other users may read them")
-    reporter.hint("mount it for one user alone, as with umask=077, or back up without secrets")
+    reporter.hint("mount that file system for one user alone, as with umask=077, or back up without secrets")
   }
 }
 

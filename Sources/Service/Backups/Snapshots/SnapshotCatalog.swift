@@ -51,7 +51,7 @@ package struct SnapshotCatalog {
     isUncertain = fullPath != nil
     guard let fullPath else { return }
     reporter.warning("diverged histories may go unnoticed, since \(fullPath) has no room for a database")
-    reporter.hint("set TMPDIR to a folder that has")
+    reporter.hint("set TMPDIR to a folder with more free space")
   }
 
   static func hashes(at lengths: Set<UInt64>, in store: Corestore) throws -> [UInt64: Fixed32] {

@@ -51,7 +51,7 @@ package final class SnapshotRun {
     draft.findings.warn(of: "snapshot", reporter)
     let lacksDrives = !draft.findings.lackingDrives.isEmpty
     if lacksDrives, age != nil {
-      reporter.warning("nothing is thinned, since an older snapshot may have the last copy")
+      reporter.warning("no old snapshot is deleted, since it may have the last copy of what the new one lacks")
     }
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
@@ -91,8 +91,8 @@ package final class SnapshotRun {
     let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
     let remedy =
       Room.isTight(directory)
-      ? "free some space in \(directory), through which the node fetches them"
-      : "back up again while this node runs, and reaches a peer that has them"
+      ? "free some space in \(directory), through which the node fetches the missing files"
+      : "back up again while this node runs, and reaches a peer that has the missing files"
     throw BackupFailure(
       draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) is kept, but \(flaw)",
       hints: lacksFiles ? [remedy] : [])

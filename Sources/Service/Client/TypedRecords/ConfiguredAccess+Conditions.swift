@@ -56,7 +56,7 @@ extension ConfiguredAccess {
     _ key: JSON, in name: String, _ wait: WriteWait, _ body: (inout Record) throws -> Void
   ) async throws -> Record {
     guard options.once == nil else {
-      throw RecordError("an update cannot count once, since its repeat would read another record; use an operation")
+      throw RecordError("an update cannot be idempotent, since a retry would read a different record; use an operation")
     }
     var (failed, repeatCount) = (JSON.null, 0)
     while true {

@@ -108,7 +108,7 @@ extension Definition {
     guard let read = try json.read("ifUnchanged", collection.record) else { return change }
     guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }
     guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
-      throw FormError("it has another key than the \(member)").inside("ifUnchanged")
+      throw FormError("its key differs from that of the \(member)").inside("ifUnchanged")
     }
     change.condition = .unchanged(read)
     return change

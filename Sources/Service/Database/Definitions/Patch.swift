@@ -101,7 +101,7 @@ extension RecordCollection {
     if steps.isEmpty, merged != nil, let position = members.firstIndex(where: { keys[$0.name] != .none }) {
       steps = [try step("eq", keys[names[position]] ?? .null, at: position, blank)]
     }
-    guard !steps.isEmpty else { throw FormError("the patch names no field beside the key") }
+    guard !steps.isEmpty else { throw FormError("the patch names no field other than the key") }
     var change = Change(.patch, self, try record(.object(values)))
     change.steps = steps.sorted { ($0.position, $0.action.number) < ($1.position, $1.action.number) }
     return change

@@ -27,7 +27,7 @@ extension DatabaseNode {
       guard try host.node.isWriter() else { throw RegistryFailure(AutobaseError.notWritable) }
       guard let live = try host.status().live, live.canBeReached else {
         throw RegistryFailure.refused(
-          "The node has no address at which a new one could reach it: listen on TCP", .refused)
+          "The node has no address at which a new node could reach it: listen on TCP", .refused)
       }
       let made = try host.node.invite(through: live, lifetime: milliseconds, isPlain: !votes).0.token
       token.value.withLock { $0 = made }

@@ -18,9 +18,10 @@ package struct Joining {
 
     package var description: String {
       switch self {
-      case .ownInvitation: "this node has made the invitation"
-      case .unreachable(let reasons): "cannot reach the node that has invited: " + reasons.joined(separator: "; ")
-      case .notAdded(let text, _): "the node that has invited does not add this one: \(text)"
+      case .ownInvitation: "this node has made the invitation itself"
+      case .unreachable(let reasons):
+        "cannot reach the node that made the invitation: " + reasons.joined(separator: "; ")
+      case .notAdded(let text, _): "the node that made the invitation refuses to add this node: \(text)"
       }
     }
   }

@@ -14,7 +14,7 @@ extension DriveError: ToolErrorConvertible {
     case .tooManyLinks, .notAVersion, .notATruncation: ToolError(.negative, description)
     case .damagedEntry, .damagedBlockMap, .noContentKey: ToolError(.integrity, description)
     case .notWritable:
-      ToolError(.refused, description, hint: "write it in the store that created it")
+      ToolError(.refused, description, hint: "write to it in the store that created it")
     case .contentsChanged: ToolError(.temporary, description, hint: "run it again")
     case .nothingKnown:
       ToolError(.temporary, description, hint: "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") asks another peer")
@@ -105,13 +105,13 @@ extension ModelFailure: ToolErrorConvertible {
         hint: isNodeRunning
           ? "try again, or name another node with --server; \(here: "registry-admin status") tells whom it reaches"
           : "start the node")
-    case .alwaysOvertaken: ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
+    case .alwaysOvertaken: ToolError(.temporary, "other writers kept changing the model first", hint: "run it again")
     case .unsigned(let change, let silence, let waits):
       ToolError(
         .temporary,
         "\(change) is not signed, and may still take effect: "
           + (silence?.toolError.message ?? "it waits for a majority of the indexers"),
-        hints: waits + ["the same command finds that out, and does what is left"])
+        hints: waits + ["run the same command again: it finds out the outcome, and does what is left"])
     case .stalled(let name, let obstacle, let isNew):
       Self.error(
         name, obstacle, isNew ? "the version is on no branch, and will not take effect" : "nothing has changed")

@@ -9,7 +9,8 @@ extension TransportError: ToolErrorConvertible {
     return ToolError(
       .localIO, "\(self)",
       hints: [
-        "if an earlier node has it, `pgrep -a rpc-serve` shows its store", "port 0 lets the system choose a free one",
+        "if a node that you started earlier uses the address, `pgrep -a rpc-serve` shows its store",
+        "port 0 lets the system choose a free one",
       ])
   }
 }

@@ -19,7 +19,7 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("allow-write"),
     help: ArgumentHelp(
-      "Let this caller key write; callers without a permission then cannot; repeatable.", valueName: "key"))
+      "Let this caller key write, and refuse writes without a permission; repeatable.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
@@ -39,13 +39,13 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("advertise"),
     help: ArgumentHelp(
-      "Tell members this HOST:PORT, or none, instead of where the node listens; repeatable.", valueName: "address"))
+      "The HOST:PORT at which other members reach this node, or none; repeatable.", valueName: "address"))
   var advertised: [String] = []
 
   @Option(
     name: .customLong("share"),
     help: ArgumentHelp(
-      "Also give this log to peers that know its key; repeatable; all shares every log.", valueName: "log"))
+      "Also serve this log, or `all` logs, to peers that know the key; repeatable.", valueName: "log"))
   var shared: [LogReference] = []
 
   @Flag(

@@ -8,20 +8,21 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("ack-interval"),
     help: ArgumentHelp(
-      "About how long an indexer waits before it acknowledges what others wrote; 0 for never.",
+      "About how long an indexer waits before it votes on what others wrote; 0 for never.",
       valueName: "time"))
   package var interval = DurationArgument(milliseconds: 10)
 
   @Option(
     name: .customLong("ack-threshold"),
     help: ArgumentHelp(
-      "Acknowledge sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
+      "Vote sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
   package var threshold = 4
 
   @Option(
     name: .customLong("write-delay"),
     help: ArgumentHelp(
-      "The longest time that a write waits while the indexers take turns; 0 for no turns.", valueName: "time"))
+      "The longest time that a write waits while the indexers take turns to append; 0 disables turns.",
+      valueName: "time"))
   package var writeDelay = DurationArgument(milliseconds: Int64(NodeDriver.Settings().writeDelayMilliseconds))
 
   package init() {}

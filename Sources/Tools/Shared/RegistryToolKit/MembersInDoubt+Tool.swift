@@ -8,7 +8,7 @@ extension MembersInDoubt: ToolErrorConvertible {
       hints: [
         patience,
         "docs/11-javascript.md shows what a JavaScript node needs to know it",
-        "when they know it, or never run again, run \(here: remedy)",
+        "once those members support the operation, or are gone for good, run \(here: remedy)",
       ].compactMap(\.self))
   }
 }

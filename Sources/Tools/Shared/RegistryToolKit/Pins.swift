@@ -57,7 +57,7 @@ package struct Pins {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
         .refused, "the version \(VersionTable.text(name, id)) needs these blocks",
-        hint: "\(here: "hc-drive delete") deletes the version, and then they can go")
+        hint: "\(here: "hc-drive delete") deletes the version, and then its files can be removed")
     }
   }
 }

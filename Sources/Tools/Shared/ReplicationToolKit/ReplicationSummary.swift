@@ -111,7 +111,7 @@ extension ReplicationJob {
       throw ToolError(
         .negative, shortfall,
         hints: [
-          "all that the peers have is stored; another member may have the rest, and --connect can be repeated",
+          "everything that these peers have is now stored here; another member may have the rest, and --connect can be repeated",
           "if the members have compacted their history, nobody has the early blocks, and the newest records need none",
         ])
     }

@@ -53,7 +53,7 @@ package struct SchemaFile {
       Messages.hint("name the release with --hyperschema, or put the generated index.js beside schema.json")
     } else if dialect.packsBoolFields, !hasBits, !hasBytes, let list = lists.others.first {
       Messages.warning("\(path): \(list) is taken to have a byte for each bool, but its release may write bits")
-      Messages.hint("the generated index.js tells: put it beside schema.json")
+      Messages.hint("put the generated index.js beside schema.json: it shows which encoding is used")
     }
     return try Schema(
       withoutMaps: json, dialect: dialect, packsAllBoolLists: dialect.packsBoolFields && hasBits && !hasBytes

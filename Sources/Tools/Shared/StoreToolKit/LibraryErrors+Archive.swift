@@ -14,7 +14,7 @@ extension ArchiveError: ToolErrorConvertible {
         hint: "a writer ran on two copies of its store; nothing was imported")
     case .otherFork:
       ToolError(.refused, "\(self)", hint: "nothing was imported; \(here: "hc-log replicate") follows truncations")
-    case .unclear: ToolError(.refused, "\(self)", hint: "import an archive that has them first")
+    case .unclear: ToolError(.refused, "\(self)", hint: "first import an archive that has the missing blocks")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }
   }

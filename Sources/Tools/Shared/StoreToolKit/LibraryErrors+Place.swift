@@ -55,7 +55,7 @@ extension ToolError {
       .localIO, "the database \(path) is lost, but its secrets are there",
       hints: [
         "restore a backup to a new folder: `registry-admin restore --as-writer`",
-        "without one, \(here: "registry-admin init") makes a node that fetches its old data from its peers",
+        "without a backup, \(here: "registry-admin init") makes a node that fetches its old data from its peers",
       ])
   }
 

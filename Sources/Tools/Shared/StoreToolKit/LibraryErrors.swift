@@ -48,7 +48,7 @@ extension SessionError: ToolErrorConvertible {
     case .notWritable, .notTruncatable:
       ToolError(
         .refused, "the log cannot be written here: its key pair is not in this store",
-        hint: "write it in the store that created it")
+        hint: "write to it in the store that created it")
     case .frozen:
       ToolError(.integrity, "the log is frozen: it has two conflicting signatures")
     case .blockTooLarge(let size):

@@ -105,6 +105,7 @@ package struct StartReader {
 
 extension ToolError {
   package static let startIsMissing = ToolError(
-    .temporary, "the logs lack their beginning, and the signed state from which they go on is not stored whole",
+    .temporary,
+    "the logs lack their beginning, and the signed state from which they continue is not completely stored here",
     hint: "a running node fetches it from its peers: \(here: "registry-admin status --wait-synced") waits for that")
 }

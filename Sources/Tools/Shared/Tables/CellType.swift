@@ -93,7 +93,7 @@ package indirect enum CellType: Sendable {
       mark == "," || mark == "." && isWhole
     {
       throw FormError(
-        "\(cell) may have a fraction or a mark of thousands: write it without a mark of thousands, and with a point before a fraction"
+        "\(cell) may have a decimal or a thousands separator: write it without a thousands separator, and use a decimal point"
       )
     }
     let text = "\(sign)\(front.isEmpty ? "0" : front)\(mark == nil ? "" : ".")\(rest.dropFirst(mark == nil ? 0 : 1))"

@@ -70,7 +70,8 @@ package struct LineSource: ~Copyable {
   private mutating func decoded(_ bytes: [UInt8]) -> [UInt8] {
     guard !upperHalf.isEmpty, bytes.contains(where: { $0 > 127 }) else { return bytes }
     guard isLegacy || TextDecoder.invalidByte(in: bytes) != nil else {
-      warning = warning ?? "line \(number) is in Unicode, so --encoding counts only from the first line that is not"
+      warning =
+        warning ?? "line \(number) is in Unicode, so --encoding applies only from the first line that is not Unicode"
       return bytes
     }
     isLegacy = true

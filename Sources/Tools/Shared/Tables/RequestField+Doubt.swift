@@ -11,7 +11,7 @@ extension RequestField {
     func sameKey(_ text: String, _ number: Int) -> String {
       "is a number, so keys like \(text) and \(number) name one record; \(advice) apart"
     }
-    if hasZeros { return isInKey ? sameKey("007", 7) : "has zeros in front, which a number does not keep; \(advice)" }
+    if hasZeros { return isInKey ? sameKey("007", 7) : "has leading zeros, which a number does not keep; \(advice)" }
     if !isWhole, cell.utf8.count > 17, let number = value.double,
       let reading = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? [])?.reading(spelling?.number ?? .point),
       NumberSurvey.isRounded(reading, to: number)

@@ -40,7 +40,8 @@ package struct SurveyOptions: ParsableArguments {
   }
 
   @Option(
-    help: ArgumentHelp("A column of the key; repeatable (default: one that fits, or a new id).", valueName: "column"))
+    help: ArgumentHelp(
+      "A column of the primary key; repeatable (default: a suitable column, or a generated id).", valueName: "column"))
   var key: [String] = []
 
   @Option(
@@ -56,7 +57,7 @@ package struct SurveyOptions: ParsableArguments {
 
   @Option(
     parsing: .unconditionalSingleValue,
-    help: ArgumentHelp("A cell that means no value among numbers or dates; repeatable.", valueName: "word"))
+    help: ArgumentHelp("A text that means no value in a column of numbers or dates; repeatable.", valueName: "word"))
   var missing: [String] = []
 
   @Option(help: ArgumentHelp("The earliest year that two digits can mean (default: 1969).", valueName: "year"))

@@ -6,7 +6,7 @@ package struct TableDialect: Sendable {
     @Option(help: ArgumentHelp("The character encoding of the table.", valueName: "name"))
     package var encoding: TableEncoding?
 
-    @Flag(name: .customLong("short-rows"), help: "Rows of a table may leave out their last cells.")
+    @Flag(name: .customLong("short-rows"), help: "Accept rows that have fewer cells than the header.")
     package var hasShortRows = false
 
     package init() {}

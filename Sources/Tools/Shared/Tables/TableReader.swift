@@ -67,7 +67,7 @@ final class TableReader {
       warnings.append("the header is not UTF-8: the table is in another encoding (\(TableEncoding.advice))")
     }
     if best.isShort {
-      warnings.append("the header is one cell short, so the first column is taken for names of rows, as in R")
+      warnings.append("the header is one cell short, so the first column is read as row names, as in R")
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)
@@ -116,7 +116,7 @@ final class TableReader {
         let cause =
           row.isOpen || !others.isEmpty
           ? "a quotation mark is never closed"
-          : "text follows a closing quotation mark; write one inside a cell as \"\""
+          : "text follows a closing quotation mark; write a quotation mark inside a cell as \"\""
         return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
       }
       if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
@@ -202,7 +202,7 @@ final class TableReader {
         continue
       }
       if field.takesForNone(cell) {
-        said.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is taken for no value")
+        said.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is read as a missing value")
         continue
       }
       var doubts: [String] = []

@@ -24,7 +24,8 @@ package final class TableWriter {
       guard let value = record[field.name], !value.isNull else { return "" }
       let text = field.cell.cell(value)
       if text.utf8.contains(13), warned.insert(field.name).inserted {
-        Messages.warning("\(field.name) has carriage returns, which a load of CSV makes line feeds; JSON keeps them")
+        Messages.warning(
+          "\(field.name) has carriage returns, which become line feeds when the CSV is loaded; JSON keeps them")
       }
       return value.double == nil ? quoted(text) : field.spelling?.cell(text, field.cell) ?? text
     }

@@ -9,7 +9,8 @@ package struct BaseOptions: ParsableArguments {
 
   @Option(
     name: .customLong("system"),
-    help: ArgumentHelp("With --base: trust this system core in place of the founder.", valueName: "key"))
+    help: ArgumentHelp(
+      "With --base: trust this system key instead of the node that created the database.", valueName: "key"))
   package var system: KeyArgument?
 
   package init() {}

@@ -62,7 +62,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
       return "the server's key is missing: write KEY@\(address); \(source)"
     }
     guard (try? KeyIdentifier.decode(parts[0])) != nil else {
-      return "what stands before the @ is not the server's key; \(source)"
+      return "the text before the @ is not the server's key; \(source)"
     }
     return "after the @ comes HOST:PORT with a port from 1 to 65535, [IPV6]:PORT or unix:PATH"
   }

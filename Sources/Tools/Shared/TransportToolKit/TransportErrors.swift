@@ -19,7 +19,7 @@ extension ToolError {
     case .notAdmitted, .closedByPeer:
       self.init(
         .temporary, "\(error)",
-        hint: "it may admit only other keys, as a private registry does; --identity FILE names yours")
+        hint: "it may admit only other keys, as a private registry does; --identity FILE connects with your key")
     default: self.init(.temporary, "\(error)")
     }
   }

@@ -26,7 +26,7 @@ extension ProofFile {
   /// The proof of `--proof`.
   package init(path: String, _ options: BaseOptions) throws {
     guard let base = options.base?.key else {
-      throw ToolError(.usage, "--proof needs --base", hint: "a proof says nothing without the base key")
+      throw ToolError(.usage, "--proof needs --base", hint: "a proof cannot be verified without the base key")
     }
     var input = try RecordReader(path: path, framing: .whole, limit: Self.maximumByteCount)
     try self.init(input.next() ?? [], name: path, base: base, checkpoint: options.system?.key)

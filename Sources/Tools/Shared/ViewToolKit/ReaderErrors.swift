@@ -34,7 +34,7 @@ extension ReadFailure: ToolErrorConvertible {
     case .otherHistory:
       ToolError(
         .integrity, "the state of the nodes does not follow the one that was read here before",
-        hints: ["the indexers were replaced by force, or somebody has the key of a former one", checkpoint])
+        hints: ["the indexers were replaced by force, or somebody has the secret key of a former indexer", checkpoint])
     case .olderView(let key, let length, let seen): older(key, "\(length) blocks of the view, not \(seen)")
     case .olderIndexers(let key, let wereForced):
       older(
@@ -72,12 +72,12 @@ extension ReadFailure: ToolErrorConvertible {
 
 extension ProofFile.Failure: ToolErrorConvertible {
   package var toolError: ToolError {
-    let copying = "--save-proof makes one; it is binary, so copy it unchanged"
+    let copying = "--save-proof makes a proof; the file is binary, so copy it unchanged"
     return switch self {
     case .noChain:
       ToolError(
         .temporary, "the node has no chain of proofs from the base key to its state",
-        hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
+        hint: "a running node gets that chain from its peers; --base KEY --peer ADDRESS asks another node")
     case .unprovable: ToolError(.usage, "--save-proof needs a base that has one view, and is not encrypted")
     case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path): ToolError(.incompatible, "\(path) is a proof of a later version", hint: copying)
@@ -87,7 +87,9 @@ extension ProofFile.Failure: ToolErrorConvertible {
         .integrity, "\(path) is not a proof for the registry \(KeyIdentifier.encode(base))",
         hint: "it may be one for another registry, be damaged, or need the --system with which it was made")
     case .otherQuestion(let path):
-      ToolError(.integrity, "\(path) does not answer this question", hint: "a proof holds what one answer needs")
+      ToolError(
+        .integrity, "\(path) does not answer this question",
+        hint: "a proof holds only the data for the query with which it was saved")
     }
   }
 }

@@ -42,9 +42,11 @@ package struct ToolEnvironment: ReaderEnvironment {
       Messages.warning(
         "two clusters sign under this key: one was restored from a backup, or has replaced its indexers by force")
       Messages.hint(
-        "ask an operator which is right; one read with --system \(KeyIdentifier.encode(other)) changes to the other")
+        "ask an operator which is right; one read with --system \(KeyIdentifier.encode(other)) switches to the other cluster"
+      )
     case .unproven(let node):
-      Messages.warning("nothing proves that these nodes belong to the registry: they are of another program or release")
+      Messages.warning(
+        "nothing proves that these nodes belong to the registry: they run other software or another release")
       Messages.hint("to trust one, name it with its key: \(node)")
     case .connected(let peer): note("connected to \(peer)")
     case .opened(let length): note("the view has \(counted(length, "block"))")
@@ -77,7 +79,8 @@ package struct ToolEnvironment: ReaderEnvironment {
   package func remember(_ state: SeenState, of key: Fixed32) {
     guard let folder = Self.folder, let path = Self.path(key) else {
       if state.core != nil {
-        Messages.warning("without HOME or XDG_STATE_HOME, the next reading cannot refuse an older state")
+        Messages.warning(
+          "without HOME or XDG_STATE_HOME, the next read cannot detect that a node answers with an older state")
       }
       return
     }
@@ -90,6 +93,8 @@ package struct ToolEnvironment: ReaderEnvironment {
       let file = try AtomicFile(path, mode: 0o600)
       try file.output.write(state.encoded())
       try file.commit()
-    } catch { Messages.warning("the next reading cannot refuse an older state: \(error.message)") }
+    } catch {
+      Messages.warning("the next read cannot detect that a node answers with an older state: \(error.message)")
+    }
   }
 }

@@ -15,12 +15,12 @@ struct ApplyOptions: ParsableArguments {
   @Option(
     name: .customLong("view"),
     help: ArgumentHelp(
-      "A view; repeatable, in order. Not needed if the program names them.", valueName: "name"))
+      "The name of a view to build; repeatable, in order. Not needed if the program names them.", valueName: "name"))
   var view: [String] = []
 
   @Option(
     name: .customLong("apply-timeout"),
-    help: ArgumentHelp("How long the program may take for a line.", valueName: "time"))
+    help: ArgumentHelp("How long to wait for each line of the apply program's output.", valueName: "time"))
   var applyTimeout = DurationArgument(milliseconds: ApplyProgram.defaultTimeoutMilliseconds)
 
   @Flag(

@@ -107,7 +107,8 @@ final class FollowedBase {
       guard viewNames.containsExactly(name) else {
         throw ToolError(
           .refused, "the base has a view \(name), which the program does not build",
-          hint: "all members of a base apply the same: name the program with --apply, or the view with --view")
+          hint:
+            "all members of a base must build the same views: name the program with --apply, or the view with --view")
       }
     }
   }

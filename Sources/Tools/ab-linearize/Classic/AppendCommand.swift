@@ -21,13 +21,14 @@ struct AppendCommand: ParsableCommand {
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "Link to these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest; '' to none.", valueName: "clock"))
+      "Link to these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest; '' means no links.",
+      valueName: "clock"))
   var clock: ClockArgument?
 
   @Flag(name: .customLong("batch"), help: "Append all values as one batch.")
   var batch = false
 
-  @Flag(name: .customLong("text"), help: "Lines are text, in UTF-8, UTF-16 or UTF-32: each becomes UTF-8.")
+  @Flag(name: .customLong("text"), help: "Read the lines as UTF-8, UTF-16 or UTF-32 text, and store them as UTF-8.")
   var text = false
 
   @Flag(name: .customLong("create"), help: "Create the input if it is missing.")

@@ -9,7 +9,9 @@ struct ReadCommand: ParsableCommand {
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
 
-  @Flag(name: [.customLong("live"), .customLong("follow")], help: "Also write later values, and logs that join.")
+  @Flag(
+    name: [.customLong("live"), .customLong("follow")],
+    help: "Keep printing values as they are appended, also from logs that join later.")
   var live = false
 
   @Flag(name: .customLong("tail"), help: "Begin at the end of each input.")
@@ -20,7 +22,7 @@ struct ReadCommand: ParsableCommand {
     help: ArgumentHelp("Continue where the last run with this file ended.", valueName: "file"), completion: .file())
   var checkpoint: String?
 
-  @Flag(name: .customLong("resolve"), help: "Also read logs that a log entry has seen but that are not inputs.")
+  @Flag(name: .customLong("resolve"), help: "Also read logs that are not inputs, if a log entry links to them.")
   var resolve = false
 
   @Flag(name: .customLong("no-wait"), help: "Skip inputs whose next block is missing.")

@@ -15,7 +15,7 @@ struct ViewCommand: ParsableCommand {
 
   @Option(
     name: .customLong("output"),
-    help: ArgumentHelp("A stored view to continue from; repeatable, the best is used.", valueName: "log"))
+    help: ArgumentHelp("A stored view to continue from; repeatable, and the best match is used.", valueName: "log"))
   var output: [LogReference] = []
 
   @Option(
@@ -26,10 +26,10 @@ struct ViewCommand: ParsableCommand {
   @Flag(name: .customLong("unwrap"), help: "Write values without their origin.")
   var unwrap = false
 
-  @Flag(name: .customLong("status"), help: "Write only a summary of the update.")
+  @Flag(name: .customLong("status"), help: "Print only a summary of the update.")
   var status = false
 
-  @Flag(name: .customLong("changes"), help: "Write only what the update changed.")
+  @Flag(name: .customLong("changes"), help: "Print only what the update changed.")
   var changes = false
 
   @Flag(name: [.customLong("live"), .customLong("follow")], help: "Continue with values that are appended later.")

@@ -9,7 +9,7 @@ import ToolKit
 
 struct ConflictsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "conflicts", abstract: "List the writes that were stored, and then refused or replaced unseen.")
+    commandName: "conflicts", abstract: "List stored writes that were later refused, or lost to a concurrent write.")
 
   @OptionGroup var sources: LogSources
   @OptionGroup var options: OutputOptions
@@ -19,15 +19,15 @@ struct ConflictsCommand: ParsableCommand {
 
   @Option(
     name: .customLong("since"),
-    help: ArgumentHelp("List only those after this position, or this length of the view.", valueName: "position"))
+    help: ArgumentHelp("List only conflicts after this position, or this length of the view.", valueName: "position"))
   var since: ConflictPosition?
 
-  @Flag(name: .customLong("open"), help: "List only those that nobody has repaired or dismissed.")
+  @Flag(name: .customLong("open"), help: "List only conflicts that nobody has repaired or dismissed.")
   var isOpen = false
 
   @Option(
     name: .customLong("id"),
-    help: ArgumentHelp("Select the conflict whose id begins like this. Can be repeated.", valueName: "id"))
+    help: ArgumentHelp("Select the conflict whose id begins with this prefix; repeatable.", valueName: "id"))
   var ids: [String] = []
 
   @Flag(

@@ -8,7 +8,7 @@ import ToolKit
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "Explain which write to a record has won, or the position of a log entry.")
+    commandName: "explain", abstract: "Explain which write to a record has won, or the place of a log entry.")
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions
@@ -21,7 +21,7 @@ struct ExplainCommand: ParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "The log entries, as drawn: the writer's name or key, a colon, the 1-based length in its log.", valueName: "entry"
+      "The log entries, each as WRITER:N, such as a:2 for the second log entry of a.", valueName: "entry"
     )
   )
   var node: [String] = []

@@ -60,7 +60,7 @@ struct RecordWrites {
     + "`hdb-view history` or another node may know more"
   static let onlyRefs = "it set the model's branches or tags, which are not part of this record"
   private static let unchanged = "it left the record as it was"
-  private static let unlogged = "a write that the called node refuses at once is in no log"
+  private static let unlogged = "a write that a node refuses at once is never logged, so it cannot appear here"
 
   /// Takes the writes of an atomic batch that may concern the record. The view shows only what they have done together,
   /// but a node begins a new batch before it takes a write that depends on the record.

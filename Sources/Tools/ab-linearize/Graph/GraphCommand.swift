@@ -34,7 +34,7 @@ struct GraphCommand: ParsableCommand {
       valueName: "n"))
   var limit: Int?
 
-  @Flag(name: .customLong("fold"), help: "Show the main log entries, and count those between them.")
+  @Flag(name: .customLong("fold"), help: "Show only the main log entries, with a count of the others between them.")
   var fold = false
 
   @Flag(name: .customLong("values"), help: "Show the beginning of each value.")

@@ -19,11 +19,11 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "For named or piped logs: a writer whose log entries are votes; repeatable, in order.", valueName: "log"
+      "For named or piped logs: an indexer, whose log entries count as votes; repeatable, in order.", valueName: "log"
     ))
   var indexer: [LogReference] = []
 
-  @Flag(name: .customLong("causal"), help: "Use the causal order, as `view` does, for oplogs, too.")
+  @Flag(name: .customLong("causal"), help: "Use the causal order of `view`, even for the logs of a base with indexers.")
   var causal = false
 
   @Option(

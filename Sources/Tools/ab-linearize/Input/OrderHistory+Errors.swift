@@ -23,7 +23,7 @@ extension OrderHistory {
     if isBeforeStart(node) {
       return ToolError(
         .negative, "\(names(node)) is final in a place before the first one here",
-        hint: "a store with the beginning of the base shows which")
+        hint: "a store that has the base's oldest log entries can show that place")
     }
     guard let gap = gaps.first(where: { $0.node.key == node.key && $0.node.length <= node.length }) else {
       return ToolError(.negative, "\(names(node)) is not here")

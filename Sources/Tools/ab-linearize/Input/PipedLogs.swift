@@ -45,7 +45,7 @@ final class PipedLogs {
   func requireLog() throws {
     guard logs.isEmpty, hasOtherRecords else { return }
     throw ToolError(
-      .usage, "none of the records is of a writer's log", hint: "`hc-log cat --oplog --writers` writes those")
+      .usage, "none of the records comes from a writer's log", hint: "`hc-log cat --oplog --writers` writes those")
   }
 
   /// Whether the next record can probably be read without waiting.

@@ -57,7 +57,7 @@ struct WriterNames {
     let known = Set(keys.flatMap { [log($0), nodes[$0]] }.compactMap { $0.map { SafeText.line($0) } }).sorted()
     throw ToolError(
       .negative, "no writer has a key that begins with \(SafeText.message(text.lowercased()))",
-      hints: known.isEmpty ? [] : ["nor is one called so; there are \(Self.list(known))"])
+      hints: known.isEmpty ? [] : ["no writer has that name either; the writers are \(Self.list(known))"])
   }
 
   /// The writer for an argument; nil when it names none. A name counts before the beginning of a key.

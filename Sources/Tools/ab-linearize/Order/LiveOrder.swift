@@ -103,7 +103,9 @@ final class LiveOrder {
     if members.hasOtherRule {
       throw ToolError(
         .incompatible, "the indexers of this base have changed, and not by the operations of a registry or database",
-        hint: "`ab-linearize follow` with its apply program keeps it up to date; without --live, its system core tells")
+        hint:
+          "`ab-linearize follow` with its apply program keeps it up to date; without --live, the indexers are read from its system core"
+      )
     }
     if members.base.info.encryptionLength != replacements { anchor = (0, 0) }
     let outline = try members.base.orderOutline(of: logs.inputs.map(\.key), after: anchor.systemLength)

@@ -13,7 +13,7 @@ struct OrderCommand: ParsableCommand {
 
   @Option(
     name: .customLong("indexer"),
-    help: ArgumentHelp("A writer whose log entries are votes; repeatable, in order.", valueName: "log"))
+    help: ArgumentHelp("An indexer, whose log entries count as votes; repeatable, in order.", valueName: "log"))
   var indexer: [LogReference] = []
 
   @OptionGroup var stream: StreamOptions
@@ -31,7 +31,8 @@ struct OrderCommand: ParsableCommand {
   var decode = false
 
   @Flag(
-    name: [.customLong("live"), .customLong("follow")], help: "Go on as the logs grow, and write how the order changes."
+    name: [.customLong("live"), .customLong("follow")],
+    help: "Keep running as the logs grow, and print how the order changes."
   )
   var live = false
 

@@ -7,7 +7,7 @@ import TransportToolKit
 
 struct PingCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ping", abstract: "Show how fast a node answers, its id, and how it sees this machine.")
+    commandName: "ping", abstract: "Show how fast a DHT node answers, its id, and how it sees this machine.")
 
   @OptionGroup var patience: PatienceOptions
 
@@ -39,7 +39,8 @@ struct PingCommand: ParsableCommand {
       var table = Table()
       let tenths = (pong.microseconds + 50) / 100
       table.add("round trip", "\(tenths / 10).\(tenths % 10) ms")
-      table.add("id", pong.reply.id?.description ?? "none: other nodes do not keep this node in their tables")
+      table.add(
+        "id", pong.reply.id?.description ?? "none: other DHT nodes do not keep this one in their routing tables")
       table.add("sees us at", "\(pong.reply.message.to)")
       try table.write(to: output)
     }

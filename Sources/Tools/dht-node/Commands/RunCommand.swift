@@ -61,7 +61,7 @@ struct RunCommand: ParsableCommand {
         try await socket.start {
           let node = ServingNode(on: socket, address: own, nodes: others) { knowsOthers in
             if !knowsOthers, let first = others.first {
-              Messages.warning("no node of the DHT answers; this one continues to try")
+              Messages.warning("no node of the DHT answers; this DHT node keeps trying")
               Messages.hint("`dht-node ping \(first)` asks one of them")
             }
             readiness.announce()

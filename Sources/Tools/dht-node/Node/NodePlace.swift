@@ -28,7 +28,8 @@ struct NodePlace {
     (host, self.port) = (named?.host ?? listening.host, address?.port)
     guard host.bits != 0 else {
       throw ToolError(
-        .usage, "other nodes need one address of this node", hint: "--address HOST says where they reach it")
+        .usage, "other DHT nodes need a single address at which to reach this one",
+        hint: "--address HOST says where they reach it")
     }
   }
 

@@ -44,7 +44,8 @@ struct DeleteCommand: ParsableCommand {
           try !before.contains(item) && chosen.map { try after.has("\($0)", in: item) } ?? true
         })
       if chosen == nil, try after.entries.get(name) != nil {
-        throw ToolError(.temporary, "\(name) is still there: another change has come in between", hint: "run it again")
+        throw ToolError(
+          .temporary, "\(name) is still there: somebody changed it at the same time", hint: "run it again")
       }
     }
     let output = Output.standard()

@@ -86,7 +86,8 @@ struct FreeCommand: ParsableCommand {
     let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
     if try !store.free(ranges, of: log) {
       Messages.warning(
-        "the store keeps some of the space for later blocks: a reader still needs it, or its disk cannot take it back")
+        "the store keeps some of the space for later blocks: a reader still needs it, or its file system cannot reclaim it"
+      )
     }
     // This reports a file that cannot be deleted.
     try store.removeUnusedFiles { $0.hasPrefix(parts) }

@@ -23,7 +23,8 @@ struct GetCommand: ParsableCommand {
   var allowsEmpty = false
 
   @Flag(
-    name: .customLong("in-place"), help: "Keep files from 64 MiB on only in the folder, without a copy in the store.")
+    name: .customLong("in-place"), help: "Keep files of 64 MiB or more only in the folder, without a copy in the store."
+  )
   var inPlace = false
 
   @Option(

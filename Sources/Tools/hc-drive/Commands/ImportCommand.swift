@@ -20,11 +20,12 @@ struct ImportCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("in-place"),
-    help: "Read and serve files from 64 MiB on where they are, without a copy in the store.")
+    help: "Read and serve files of 64 MiB or more where they are, without a copy in the store.")
   var inPlace = false
 
   @Flag(
-    name: [.customShort("L"), .customLong("dereference")], help: "Import the files that links lead to, not the links.")
+    name: [.customShort("L"), .customLong("dereference")],
+    help: "Follow symbolic links, and import the files that they point to.")
   var followsLinks = false
 
   @OptionGroup var choice: FileChoice

@@ -22,7 +22,7 @@ struct MirrorCommand: ParsableCommand {
 
   @Option(
     name: .customLong("exclude"),
-    help: ArgumentHelp("Do not fetch what matches, as in .gitignore; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp("Skip files that match this pattern, as in .gitignore; repeatable.", valueName: "pattern"))
   var excluded: [String] = []
 
   @Option(

@@ -29,7 +29,9 @@ struct PruneCommand: ParsableCommand {
   var model: String
 
   func validate() throws {
-    if keptCount == nil, age == nil { throw ValidationError("--keep-last or --older-than must say what stays") }
+    if keptCount == nil, age == nil {
+      throw ValidationError("--keep-last or --older-than must say which versions to keep")
+    }
   }
 
   func run() throws {

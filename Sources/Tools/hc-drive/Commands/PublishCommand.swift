@@ -21,7 +21,8 @@ struct PublishCommand: ParsableCommand {
   @OptionGroup var version: PublicationOptions
 
   @Flag(
-    name: [.customShort("L"), .customLong("dereference")], help: "Publish the files that links lead to, not the links.")
+    name: [.customShort("L"), .customLong("dereference")],
+    help: "Follow symbolic links, and publish the files that they point to.")
   var followsLinks = false
 
   @OptionGroup var choice: FileChoice

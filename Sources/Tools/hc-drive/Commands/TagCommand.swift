@@ -108,6 +108,7 @@ struct TagCommand: ParsableCommand {
       try access.holders().isShort(standing)
     else { return }
     throw ToolError(
-      .refused, "\(name)@\(target.short) is unfinished: no majority has its files", hint: "publish it again")
+      .refused, "\(name)@\(target.short) is unfinished: its files are not on a majority of the nodes",
+      hint: "publish it again")
   }
 }

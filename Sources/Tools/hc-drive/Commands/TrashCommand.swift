@@ -19,7 +19,7 @@ struct TrashCommand: ParsableCommand {
 
   @OptionGroup var confirmation: Confirmation
 
-  @Argument(help: "Only this model; with @ and a branch, tag or id, only the deletion that took this version.")
+  @Argument(help: "Only this model; with @ and a branch, tag or id, only the deletion that included this version.")
   var model: String?
 
   func run() throws {
@@ -34,7 +34,7 @@ struct TrashCommand: ParsableCommand {
         count > 1
       {
         throw ToolError(
-          .refused, "the trash gives up only whole deletions, and those of \(model) have \(count) versions",
+          .refused, "only whole deletions can be emptied from the trash, and those of \(model) have \(count) versions",
           hint:
             "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") takes all of that name; or undelete it, and delete this version"
         )
@@ -59,7 +59,7 @@ struct UndeleteCommand: ParsableCommand {
   @Option(name: .customLong("as"), help: ArgumentHelp("Restore the model under this name.", valueName: "name"))
   var newName: String?
 
-  @Argument(help: "The model; with @ and a branch, tag or id, only the deletion that took this version.")
+  @Argument(help: "The model; with @ and a branch, tag or id, only the deletion that included this version.")
   var model: String
 
   func run() throws {
@@ -81,7 +81,8 @@ struct UndeleteCommand: ParsableCommand {
     }
     guard list.items.count == items.count else {
       throw ToolError(
-        .refused, "not all is back: \(target) has other branches or tags of the same names by now, or has just changed",
+        .refused,
+        "not everything was restored: \(target) has other branches or tags of the same names by now, or has just changed",
         hint:
           "\(here: "hc-drive trash \(SafeText.word(all[0].name))") shows them, and \(here: "hc-drive tag --delete") frees a name"
       )
@@ -96,7 +97,7 @@ struct UndeleteCommand: ParsableCommand {
     return switch obstacle {
     case .unclearOrigin(let name):
       ToolError(
-        .refused, "these versions may be of an earlier model with the name \(name)",
+        .refused, "these versions may belong to an earlier model with the name \(name)",
         hint: again + " adds them to the model that you name")
     case .nameTaken(let name):
       ToolError(.refused, "there is another model \(name) by now", hint: again + " brings it back under a free name")

@@ -46,7 +46,7 @@ struct VerifyCommand: ParsableCommand {
       proof)
     guard let pinned = model.pinned else {
       throw ToolError(
-        .negative, "nothing pins the files of \(model.name): it has no version",
+        .negative, "there are no hashes to check the files of \(model.name) against: it has no version",
         hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(model.name), at: .here))
     }
     try FolderCheck(pinned: pinned, folder: folder, choice: choice).run(options)

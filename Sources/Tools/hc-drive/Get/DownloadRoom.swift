@@ -49,7 +49,7 @@ struct DownloadRoom {
       target.map { stat(store, &one) == 0 && stat($0.path, &two) == 0 && one.st_dev == two.st_dev } ?? false
     let hints = [
       inStore < FileSize.large || target == nil
-        ? again : again + "; with --in-place, files from 64 MiB on need no copy in the store"
+        ? again : again + "; with --in-place, files of 64 MiB or more need no copy in the store"
     ]
     if !isShared { try DiskSpace.require(inStore, in: store, hints: hints) }
     guard let target else { return false }

@@ -37,13 +37,13 @@ struct DriveLinks {
   func text(of link: String, at path: DrivePath) throws -> String {
     let text = Self.relative(link, at: path)
     guard !link.utf8.contains(0), link.utf8.count <= DrivePath.byteLimit else {
-      throw ToolError(.refused, "the link \(path) is not written: no link on a disk can have its text")
+      throw ToolError(.refused, "the link \(path) is not written: its target is not a valid path on a disk")
     }
     let place = try path.destination(of: text) { try planned[$0] ?? target.root?.link($0.relative) }
     guard let place else {
       throw ToolError(
         .refused, "the link \(path) is not written: it leads out of the drive, to \(link)",
-        hint: "make it yourself if you trust it")
+        hint: "create the link yourself if you trust its target")
     }
     // After a name, `..` would lead somewhere else as soon as a later run makes that name a link.
     guard PathPattern.names(text).drop(while: { $0 == ".." || $0 == "." }).contains("..") else { return text }

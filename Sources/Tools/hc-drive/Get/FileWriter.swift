@@ -121,7 +121,7 @@ final class FileWriter {
   private func checkName(_ path: DrivePath, _ status: stat) throws(ToolError) {
     guard let other = written[FileIdentity(status)], other != path else { return }
     throw ToolError(
-      .refused, "\(path) cannot be written beside \(other): this disk takes the two names for one",
+      .refused, "\(path) cannot be written beside \(other): this file system treats the two names as the same",
       hint: "get them one after the other into different folders")
   }
 

@@ -85,7 +85,7 @@ struct FolderImport: ContentKeeper {
       guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
       throw ToolError(
         .integrity, "\(reader.path) has other bytes than before, though nothing has written to it",
-        hint: "put a good copy in its place; once it is touched, it is imported as it is")
+        hint: "put a good copy in its place; or `touch` the file to import it as it is")
     }
     guard !isRight, let contents else { return true }
     guard let blockSize = try old.blockByteCount() else { return try isInStore(old) }
@@ -164,7 +164,7 @@ struct FolderImport: ContentKeeper {
       large + small - min(small, contents.unlisted.byteCount()), in: folder.store,
       hints: [spaceHint()].compactMap(\.self) + [
         "\(here: "hc-drive free DRIVE") deletes what only earlier versions or interrupted imports need"
-          + (inPlace ? "" : "; --in-place needs no room for files from 64 MiB on")
+          + (inPlace ? "" : "; --in-place needs no room for files of 64 MiB or more")
       ])
   }
 }

@@ -6,12 +6,12 @@ import ToolKit
 struct FileChoice: ParsableArguments {
   @Option(
     name: .customLong("exclude"),
-    help: ArgumentHelp("Leave out what matches, as in .gitignore; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp("Leave out files that match this pattern, as in .gitignore; repeatable.", valueName: "pattern"))
   var excluded: [String] = []
 
   @Option(
     name: .customLong("include"),
-    help: ArgumentHelp("Do not leave out what matches, such as .git or .cache; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp("Include files that match this pattern, even .git or .cache; repeatable.", valueName: "pattern"))
   var included: [String] = []
 }
 

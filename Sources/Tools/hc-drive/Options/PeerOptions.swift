@@ -83,7 +83,7 @@ struct PeerOptions: ParsableArguments {
       return try unlessAbsent { try location.open(isReadOnly: true).keyPair(named: "replicate") }
     } catch {
       let cause = (error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)"
-      Messages.warning("peers are asked without the key of the store: \(cause)")
+      Messages.warning("connecting to peers without the store's key: \(cause)")
       return nil
     }
   }

@@ -17,12 +17,12 @@ struct CatCommand: ParsableCommand {
   @Flag(name: .customLong("json"), help: "Write records of hc-stream(5).")
   var json = false
 
-  @Flag(name: .customLong("oplog"), help: "Decode Autobase messages, and write them as log entries, see hc-stream(5).")
+  @Flag(name: .customLong("oplog"), help: "Decode Autobase messages, and print them as log entries, see hc-stream(5).")
   var oplog = false
 
   @OptionGroup var stream: StreamOptions
 
-  @Flag(name: .customLong("raw"), help: "Write blocks with nothing between them.")
+  @Flag(name: .customLong("raw"), help: "Print the blocks without any separator.")
   var raw = false
 
   @Flag(name: .customLong("binary"), help: "Write binary data even to a terminal.")
@@ -35,7 +35,7 @@ struct CatCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("writers"),
-    help: "Write the logs of all writers of the base that a log belongs to (default: the registry).")
+    help: "Print the logs of all writers of the base that a log belongs to (default: the registry).")
   var writers = false
 
   @Option(

@@ -64,7 +64,7 @@ struct ReplicateCommand: ParsableCommand {
 
   @Option(
     name: .customLong("whole-base"),
-    help: ArgumentHelp("Take all writers, system cores and views of the Autobase with this key.", valueName: "key"))
+    help: ArgumentHelp("Replicate all logs of the base with this key, including its views.", valueName: "key"))
   var wholeBase: KeyArgument?
 
   @Option(

@@ -25,7 +25,9 @@ struct DiffCommand: ParsableCommand {
     name: .customLong("load"),
     help: ArgumentHelp("With --undo, in place of the lengths: only the writes of this load.", valueName: "name"),
     transform: { text in
-      guard let load = LoadReference(text) else { throw ValidationError("expected the name that rpc-call has printed") }
+      guard let load = LoadReference(text) else {
+        throw ValidationError("expected the name of a load, as rpc-call printed it")
+      }
       return load
     })
   var load: LoadReference?
@@ -33,7 +35,7 @@ struct DiffCommand: ParsableCommand {
   @Argument(help: "The length before: a number, or signed.")
   var before: LengthArgument?
 
-  @Argument(help: "The length after (default: the current length).")
+  @Argument(help: "The later length of the view (default: the current length).")
   var after: LengthArgument?
 
   func validate() throws {

@@ -29,7 +29,7 @@ struct HistoryCommand: ParsableCommand {
   @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last n changes.", valueName: "n"))
   var tail: UInt?
 
-  @Argument(help: ArgumentHelp("Only changes of this record, which is named as for get.", valueName: "name"))
+  @Argument(help: ArgumentHelp("Only changes of this record, named as in `hdb-view get`.", valueName: "name"))
   var words: [String] = []
 
   func run() throws {

@@ -59,7 +59,7 @@ struct LoadUndo {
     guard !entries.isEmpty, let writer = node.localKey else {
       throw ToolError(
         .negative, "this node has stored no write of the load \(load)",
-        hint: "only a node that the load has called knows its writes; --store names the store of that node")
+        hint: "only the node to which the load was sent knows its writes; --store names the store of that node")
     }
     return (entries, writer)
   }
@@ -128,7 +128,8 @@ struct LoadUndo {
         + "unless that was the undo of a later load, they erase that caller's write"
     }
     guard load.nodeCount > 1 else { return }
-    Messages.warning("the load has called \(load.nodeCount) nodes, and this is only the part that this node has stored")
+    Messages.warning(
+      "the load was sent to \(load.nodeCount) nodes, and this is only the part that this node has stored")
     Messages.hint("run the same command at the other nodes, too")
   }
 }

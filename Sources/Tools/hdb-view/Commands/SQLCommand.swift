@@ -8,7 +8,7 @@ import ToolKit
 
 struct SQLCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "sql", abstract: "Answer a SELECT of SQLite over the collections: sums, groups, joins.")
+    commandName: "sql", abstract: "Run an SQLite SELECT over the collections: sums, groups, joins.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions

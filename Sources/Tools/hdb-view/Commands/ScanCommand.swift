@@ -8,7 +8,7 @@ import ToolKit
 
 struct ScanCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "scan", abstract: "Print all records of a collection, or all entries of its B-tree.")
+    commandName: "scan", abstract: "Print all records of a collection, or all key-value pairs of its B-tree.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions

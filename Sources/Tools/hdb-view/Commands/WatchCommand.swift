@@ -20,13 +20,13 @@ struct WatchCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Begin after this position, at 0, or now; and print the position of each change.", valueName: "position"))
+      "Begin after this position (or give 0 or now), and print each change's position.", valueName: "position"))
   var since: String?
 
   @Option(help: ArgumentHelp("Only changes of this collection.", valueName: "name"))
   var collection: String?
 
-  @Option(help: ArgumentHelp("Only changes of records whose key begins like this.", valueName: "text"))
+  @Option(help: ArgumentHelp("Only changes of records whose key begins with this prefix.", valueName: "text"))
   var prefix: String?
 
   @Option(name: .customLong("count"), help: ArgumentHelp("Exit after this many changes.", valueName: "n"))

@@ -84,7 +84,7 @@ final class OpenView {
     } else if try RegistryNode.baseKey(in: store) != nil {
       let node = try RegistryNode(store)
       guard options.registry?.base?.key ?? node.base.key == node.base.key else {
-        throw ToolError(.negative, "the store holds another registry than that of --base")
+        throw ToolError(.negative, "the store holds a different registry from the one that --base names")
       }
       source = .registry(node)
       indexFolder = try location.resolve().path + "/index"
@@ -109,7 +109,7 @@ final class OpenView {
     switch (version.consistency, source) {
     case (.local?, .peers), (.local?, .proof):
       throw ToolError(
-        .usage, "only a node's own store has its local state", hint: "`rpc-call` reads that of other nodes")
+        .usage, "only a node's own store has its local state", hint: "`rpc-call` reads the local state of other nodes")
     case (.fresh?, _): try catchUp(location, peers)
     default: break
     }

@@ -121,7 +121,7 @@ struct Selection {
   private func explainEmptiness() {
     guard let doubtful else { return }
     Messages.warning(
-      "\(doubtful) was taken for a value of the key; --where compares other fields, and names them if you mistype one")
+      "\(doubtful) was read as a value of the key; to compare other fields, use --where")
   }
 }
 

@@ -60,7 +60,7 @@ final class StoredBase {
       try logs.hasValues(after: state.head.manifest)
     {
       warn(
-        "writers have entries that the indexers have not signed yet",
+        "writers have log entries that the indexers have not signed yet",
         hint: "\(here: "ab-linearize order --base \(KeyIdentifier.encode(key))") shows them")
     }
     return state

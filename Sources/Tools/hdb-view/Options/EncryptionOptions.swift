@@ -18,7 +18,7 @@ struct EncryptionOptions: ParsableArguments {
 
   @Option(
     name: .customLong("view-name"),
-    help: ArgumentHelp("With --base: what the program calls the view, if that is not found.", valueName: "name"))
+    help: ArgumentHelp("With --base: the application's name for the view, if it is not detected.", valueName: "name"))
   var viewName: String?
 
   func validate() throws {

@@ -8,7 +8,8 @@ import ToolKit
 struct BoundOptions: ParsableArguments {
   @Option(name: .customLong("gt"), help: ArgumentHelp("Only records after this value.", valueName: "field=value"))
   var gt: [String] = []
-  @Option(name: .customLong("gte"), help: ArgumentHelp("Only records from this value on.", valueName: "field=value"))
+  @Option(
+    name: .customLong("gte"), help: ArgumentHelp("Only records at or above this value.", valueName: "field=value"))
   var gte: [String] = []
   @Option(name: .customLong("lt"), help: ArgumentHelp("Only records before this value.", valueName: "field=value"))
   var lt: [String] = []

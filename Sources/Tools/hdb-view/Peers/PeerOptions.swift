@@ -8,7 +8,8 @@ import ViewToolKit
 struct NodeOptions: ParsableArguments {
   @Option(
     name: [.customLong("peer"), .customLong("server")],
-    help: ArgumentHelp("Read from this node; repeatable. With --base, its address will do.", valueName: "key@address"),
+    help: ArgumentHelp(
+      "Read from this node; repeatable. With --base, its address is enough.", valueName: "key@address"),
     transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []
 

@@ -38,7 +38,7 @@ struct SQLQuery {
       throw ToolError(.usage, "only one statement can be given")
     }
     if sqlite3_bind_parameter_count(statement.handle) > 0 {
-      throw ToolError(.usage, "the statement has a parameter, which nothing gives a value")
+      throw ToolError(.usage, "the statement has a parameter, but sql cannot give it a value")
     }
   }
 

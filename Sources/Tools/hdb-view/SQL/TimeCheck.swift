@@ -67,7 +67,8 @@ struct TimeCheck {
     }
     if let text = collation.unreadable {
       Messages.warning(
-        "a date was compared with \(JSON.string(String(text.prefix(100))).text()) as text: that is no time")
+        "a date was compared with \(JSON.string(String(text.prefix(100))).text()) as text, since that is not a valid time"
+      )
       Messages.hint("write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or use datetime()")
     }
     switch outcome {

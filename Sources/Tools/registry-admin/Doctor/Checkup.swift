@@ -81,12 +81,13 @@ struct Checkup {
       log > limit
         ? .warn(
           "wal", "the write-ahead log has \(sizeText(log))",
-          hint: "look for a process that has been reading for very long: it keeps SQLite from emptying this log")
+          hint:
+            "look for a process that has been reading for very long: it keeps SQLite from emptying its write-ahead log")
         : .ok("wal", "the write-ahead log has \(sizeText(log))"))
     let disk = space(UInt64(clamping: health.freeDiskSpace), store: size)
     try report(disk)
     if health.problems.isEmpty, let finding = history(store, isShort: disk.result != .ok) { try report(finding) }
-    try report(.ok("drafts", "\(health.draftCount) drafts: ends of views that are not signed yet"))
+    try report(.ok("drafts", "\(health.draftCount) drafts (the newest parts of views, not signed yet)"))
     try report(
       health.hasPrimaryKey
         ? .ok("seed", "the primary key is present and belongs to the store")

@@ -25,7 +25,7 @@ struct FoundingOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Trust this system core as a checkpoint, in place of the founder and its chain.", valueName: "key"))
+      "Trust the signed state of this system key, instead of the node that created the database.", valueName: "key"))
   var system: KeyArgument?
 
   @Option(help: ArgumentHelp("Create a database of your own from this schema file.", valueName: "file"))
@@ -63,7 +63,7 @@ struct FoundingOptions: ParsableArguments {
     do { return try Invitation(token: token) } catch {
       throw ToolError(
         error == .tooNew ? .incompatible : .usage, "\(joinFile ?? "--join"): \(error)",
-        hint: "copy all that `registry-admin invite` has printed on a member"
+        hint: "copy the whole text that `registry-admin invite` printed on a member"
           + (joinFile == nil ? "; --join-file takes a file" : ""))
     }
   }

@@ -23,7 +23,7 @@ extension Invitation {
         case .unreachable:
           (
             .temporary,
-            ["does it run, and does its firewall admit that port?", "its --advertise names another address"]
+            ["is that node running, and does its firewall allow that port?", "its --advertise names another address"]
           )
         case .notAdded(_, isFinal: false): (.temporary, ["run the same command again"])
         case .notAdded: (.refused, ["`registry-admin invite` on a member prints a new invitation"])

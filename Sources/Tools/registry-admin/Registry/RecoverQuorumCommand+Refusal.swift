@@ -15,13 +15,13 @@ extension RecoverQuorumCommand {
         "\(before.up.count) of \(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up "
           + "and can decide: \(names(before.up))",
         hints: [
-          "\(here: "registry-admin rotate LOST NEW") replaces a lost one with their votes",
+          "\(here: "registry-admin rotate LOST NEW") replaces a lost indexer while a majority is up",
           "--force continues without the ones you named anyway",
         ])
     case .unmeasured:
       return ToolError(
         .refused, "cannot tell which nodes are up: no node runs on this store",
-        hints: ["start this node first: it will hear of the others", "--force skips this check"])
+        hints: ["start this node first: it then learns which other nodes are up", "--force skips this check"])
     case .notLost(let up):
       return ToolError(
         .refused, "\(names(up)) \(up.count == 1 ? "is" : "are") up, not lost",
@@ -58,7 +58,7 @@ extension RecoverQuorumCommand {
       ToolError(.temporary, "a peer has more of this node's log", hint: "run this again when the node has fetched it")
     case .logEndMissing:
       ToolError(
-        .refused, "the end of this node's log is missing: entries of other members refer to it",
+        .refused, "the end of this node's log is missing: log entries of other members refer to it",
         hint: "run this at another remaining node, or make a backup here and run `registry-admin restore --new-cluster`"
       )
     }

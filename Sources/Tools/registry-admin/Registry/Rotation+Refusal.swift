@@ -10,7 +10,8 @@ extension RotateCommand {
     case .changing:
       ToolError(
         .refused, "another change of the indexers is in progress",
-        hint: "\(here: "registry-admin status --wait-indexed") waits for it; --force does not")
+        hint:
+          "\(here: "registry-admin status --wait-indexed") waits for that change; --force does not override this check")
     case .noMajority(let quorum): stranding(plan, quorum)
     case .successorDown:
       ToolError(

@@ -68,11 +68,12 @@ struct Setup {
     if let checkpoint, [keys.base, keys.view, keys.local, keys.server].contains(checkpoint) {
       throw ToolError(
         .usage, "--system needs the key of a system core",
-        hint: "`registry-admin status` on a member calls it system key")
+        hint: "`registry-admin status` on a member shows it as the system key")
     }
     if let checkpoint, try node.cannotReach(checkpoint: checkpoint) {
       throw ToolError(
-        .refused, "--system names a checkpoint of another cluster: this node has begun its own, and is its only member",
+        .refused,
+        "--system names a signed state of another cluster: this node has begun its own, and is its only member",
         hint: Invitation.needlessHint("--system"))
     }
     try perform(setup, on: node, holding: schema.definition)
@@ -116,7 +117,7 @@ struct Setup {
         )
       }
       Messages.hint(
-        "start it with --peer, and a member tells it; if none does, run \(here: "registry-admin privacy public") once it writes again"
+        "start it with --peer, so that a member can tell it; if no member does, run \(here: "registry-admin privacy public") once it writes again"
       )
     }
     guard !options.json else { return }
@@ -147,7 +148,7 @@ struct Setup {
       hints: [
         "if the store is on another disk, mount that disk",
         "to join a cluster, add --join with what `registry-admin invite` prints on a member",
-        "if no member is left, `registry-admin restore --new-cluster` takes a backup",
+        "if no member is left, `registry-admin restore --new-cluster` starts over from a backup",
         "\(here: "registry-admin init") creates a new, empty database",
       ])
   }

@@ -30,7 +30,8 @@ struct Verdict {
       return Verdict(
         isFinal: isFinal,
         wait: isRunning
-          ? "it waits for \(status.wait)" : "no node runs on this store, so the others do not hear of it")
+          ? "it waits for \(status.wait)"
+          : "no node runs on this store, so the other nodes will not learn of the change")
     }
   }
 }

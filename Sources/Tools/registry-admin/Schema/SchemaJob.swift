@@ -23,10 +23,13 @@ struct SchemaJob {
     var json = false
 
     @Flag(
-      name: .customLong("force"), help: "Go on even if members lack a program, or a drop may meet programs or writes.")
+      name: .customLong("force"),
+      help: "Go on even if members lack a program, or programs or writes may still use a dropped collection.")
     var isForced = false
 
-    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
+    @Flag(
+      name: .customLong("progress"),
+      help: "Show the progress of building indexes even if standard error is not a terminal.")
     var showsProgress = false
 
     @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))
@@ -100,7 +103,7 @@ struct SchemaJob {
     let present = try node.newestDefinition()
     guard !present.isRegistry || description.namespace == present.name else {
       throw ToolError(
-        .refused, "the store holds a registry, and what extends that has the namespace registry",
+        .refused, "the store holds a registry, so a schema that extends it must have the namespace registry",
         hints: [
           "\(here: "registry-admin schema show") prints a schema to begin with; \(Self.adding)",
           "`registry-admin init --schema FILE` creates a database of your own, in another store",
@@ -149,7 +152,7 @@ struct SchemaJob {
         lacked.allSatisfy { $0.pin != nil }
           ? "once one member has it, run at the others: registry-admin fetch-programs \(pins.joined(separator: " "))"
           : "copy the executable into the folder programs of their stores, or pin it for \(ProgramRequest.command)",
-        "only members that run can tell this node of it; --force goes on without that",
+        "only running members can report their programs to this node; --force skips this check",
       ])
   }
 
@@ -173,12 +176,12 @@ struct SchemaJob {
         hints: [
           NodeLock.holder(directory: directory) != nil
             ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
-            : "no node runs on this store, so the others do not hear of it: start it",
+            : "no node runs on this store, so the other nodes will not learn of the change: start the node",
           // The same command could drop a later collection of that name.
           change.droppedName.map {
-            "the drop stays recorded; then \(here: "registry-admin schema drop \($0)") completes it, or fails if it did not hold"
+            "the drop stays recorded; then \(here: "registry-admin schema drop \($0)") completes it, or fails if it did not take effect"
           }
-            ?? "then run this command again: it tells whether the change holds, and fills new indexes",
+            ?? "then run this command again: it tells whether the change took effect, and fills new indexes",
         ])
     }
   }

@@ -6,7 +6,7 @@ import ToolKit
 
 /// The table of `schema infer` and `schema add`, and how to read it.
 struct TableOptions: ParsableArguments {
-  @Option(help: ArgumentHelp("The name of the collection (default: that of the file).", valueName: "name"))
+  @Option(help: ArgumentHelp("The name of the collection (default: the name of the file).", valueName: "name"))
   var name: String?
 
   @OptionGroup var columns: SurveyOptions

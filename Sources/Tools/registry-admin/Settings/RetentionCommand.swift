@@ -9,19 +9,20 @@ import ToolKit
 struct RetentionCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "retention", abstract: "List or set the rules that move old versions of models to the trash.",
-    discussion: "A version that has a branch or tag always stays. Of several rules, the longest prefix decides.")
+    discussion: "A version that has a branch or tag always stays. If several rules match, the longest prefix wins.")
   static let resumingHint =
     "check the rules in \(here: "registry-admin retention"), then run \(here: "registry-admin retention --resume")"
 
   @Argument(help: "The beginning of the models' names, such as team/.")
   var prefix: String?
 
-  @Option(name: .customLong("keep-last"), help: ArgumentHelp("Keep the newest n versions of each.", valueName: "n"))
+  @Option(
+    name: .customLong("keep-last"), help: ArgumentHelp("Keep the newest n versions of each model.", valueName: "n"))
   var keptCount: UInt32?
 
   @Option(
     name: .customLong("trash"),
-    help: ArgumentHelp("How long the others can be undeleted (default: 7d).", valueName: "time"),
+    help: ArgumentHelp("How long older versions stay in the trash (default: 7d).", valueName: "time"),
     transform: DurationArgument.age)
   var trashTime: DurationArgument?
 
@@ -77,7 +78,7 @@ struct RetentionCommand: AuditedCommand {
           "move \(counted(surplusCount, "version")) to the trash, to be deleted for good after \(Self.text(time))")
       }
       try change.awaitSignatures(
-        change.append { _ in [setting.setting(rules)] }, otherwise: "it holds once it is signed")
+        change.append { _ in [setting.setting(rules)] }, otherwise: "the change takes effect once it is signed")
     }
     try report(rules, plan)
     if rules.isEmpty { return Messages.note("the cluster \(previews ? "would have" : "has") no retention rules") }

@@ -94,7 +94,7 @@ struct SettingChange: ParsableArguments {
     }
     guard try read({ node in try tickets.allSatisfy { try node.records.refusal(of: $0) == nil } }) else {
       throw ToolError(
-        .refused, "another node has changed or removed the same setting meanwhile, so this change does not hold",
+        .refused, "another node has changed or removed the same setting meanwhile, so this change has no effect",
         hint: "look at the present state, and run this again if you still want it")
     }
   }

@@ -30,7 +30,7 @@ struct OptionsCommand: ParsableCommand {
   @Argument(
     parsing: .allUnrecognized,
     help: ArgumentHelp(
-      "Any option of `registry-admin run` to save; it replaces the saved one of its name.", valueName: "run options"))
+      "Any option of `registry-admin run` to save; it replaces a saved option of that name.", valueName: "run options"))
   var words: [String] = []
 
   func run() throws {

@@ -81,7 +81,7 @@ struct SavedOptions {
         ? ["give at least an address, such as --listen 9001"]
         : [
           "there is no database; " + ToolError.hint(forEarlierStore: "."),
-          "for a new, empty one, give at least an address, such as --listen 9001",
+          "for a new, empty store, give at least an address, such as --listen 9001",
         ]) + Self.hintsForCopy(record))
   }
 

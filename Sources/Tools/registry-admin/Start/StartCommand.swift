@@ -13,7 +13,7 @@ import TransportToolKit
 struct StartCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "start", abstract: "Start a node in the background, and remember its options.",
-    discussion: "It returns once the node serves, and has joined if it was invited.")
+    discussion: "The command returns once the node is ready and, if it was invited, has joined.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -30,7 +30,7 @@ struct StartCommand: ParsableCommand {
   @Argument(
     parsing: .allUnrecognized,
     help: ArgumentHelp(
-      "Any option of `registry-admin run`; it replaces the saved one of its name. The usual ones:",
+      "Any option of `registry-admin run`; it replaces a saved option of that name. The usual ones:",
       discussion: """
         --schema <file>       Create a database of your own from this schema.
         --join <invitation>   Join with an invitation from `registry-admin invite`.

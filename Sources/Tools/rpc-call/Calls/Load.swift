@@ -65,7 +65,7 @@ final class Load: Sendable {
     guard count > 1 else {
       return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load" + limit
     }
-    return "this load has called \(count) nodes; at the last one, and then at each other node, "
+    return "this load was sent to \(count) nodes; at the last one, and then at each other node, "
       + "\(command) prints the writes that undo its part" + limit
   }
 }

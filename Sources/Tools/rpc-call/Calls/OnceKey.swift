@@ -25,7 +25,7 @@ final class OnceKey: @unchecked Sendable {
 
   /// How to go on with a batch. Equal requests are told apart by their numbers, so a part of the input will not do.
   var resumption: String {
-    "send the whole input again with --idempotency-key \(SafeText.word(text)): what is done does not count twice"
+    "send the whole input again with --idempotency-key \(SafeText.word(text)): finished writes are not applied twice"
   }
 
   /// Replaces a temporary exit status if a retry is unsafe: a script would run again with a new generated key.

@@ -14,7 +14,7 @@ enum PendingWrite {
   static let unknownFate = RPCError.requestFailed(
     RPCError.Cause("sent without an answer, and not sent again: it may have taken effect, or may yet", code: unknown))
 
-  static let lookFirst = "a second time could change the result: look at the records before you call again"
+  static let lookFirst = "sending it again could change the result: look at the records before you call again"
 
   static let note = "not decided: --wait-signed waits for that, and \(here: "rpc-call outcome") tells it by the ticket"
 

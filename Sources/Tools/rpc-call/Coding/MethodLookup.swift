@@ -114,7 +114,8 @@ final class MethodLookup {
       // A command may have this name, too.
       do { definition = try Definition(text: text) } catch  where text.starts(with: "{\"format\":".utf8) {
         throw ToolError(
-          .incompatible, "the server's schema cannot be read: \(error)", hint: "a newer version of this tool may")
+          .incompatible, "the server's schema cannot be read: \(error)",
+          hint: "a newer version of this tool may support it")
       } catch {}
     case .failure(let error):
       let failure = CallFailure(error)
@@ -181,7 +182,9 @@ final class MethodLookup {
 
   /// What may help when the method may not exist, or may have other types.
   var hints: [String] {
-    if hasNoAnswer, isOfRegistry { return ["no server answered, so the request was read as one to a registry"] }
+    if hasNoAnswer, isOfRegistry {
+      return ["no server answered, so the request was checked against the schema of a registry"]
+    }
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []
     if settings.servers.isEmpty {
@@ -201,7 +204,7 @@ final class MethodLookup {
     guard definition != nil else {
       return ToolError(
         .incompatible, "\(settings.method): the server knows neither conditions nor atomic writes; nothing was sent",
-        hint: "JavaScript nodes and nodes of earlier versions do not")
+        hint: "JavaScript nodes and nodes of earlier releases do not support them")
     }
     return isMissing ? missing(.usage) : form.misuse(settings.method)
   }

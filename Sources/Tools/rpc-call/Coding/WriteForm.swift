@@ -27,7 +27,9 @@ struct WriteOptions: ParsableArguments {
       return WriteForm(isAtomic: isAtomic, condition: ifAbsent ? .absent : nil, returns: returns)
     }
     guard !ifUnchanged.isEmpty else {
-      throw ToolError(.usage, "--if-unchanged: the record is empty", hint: "if there was none to read, use --if-absent")
+      throw ToolError(
+        .usage, "--if-unchanged: the record is empty",
+        hint: "if the record did not exist when you read it, use --if-absent")
     }
     do {
       return WriteForm(condition: .unchanged(try JSON(parsingExactly: Array(ifUnchanged.utf8))), returns: returns)

@@ -54,7 +54,7 @@ struct BatchCheck {
   ///
   /// - Parameter take: gets each valid request, and may find a problem in it.
   static func require(
-    _ input: RequestInput, hint: String = "--check lists them all, --keep-going sends the others",
+    _ input: RequestInput, hint: String = "--check lists all invalid requests, and --keep-going sends the valid ones",
     take: (CallRequest) throws -> InputProblem? = { _ in nil }
   ) throws {
     var count = 0

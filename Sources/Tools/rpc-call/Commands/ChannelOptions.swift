@@ -15,7 +15,8 @@ struct ChannelOptions: ParsableArguments {
 
   @Option(
     name: .customLong("channel-id"),
-    help: ArgumentHelp("Its id: a key, hex, text:TEXT, or none (default: the server's key).", valueName: "id"))
+    help: ArgumentHelp("The channel's id: a key, hex, text:TEXT, or none (default: the server's key).", valueName: "id")
+  )
   var identifier: String?
 
   func validate() throws {

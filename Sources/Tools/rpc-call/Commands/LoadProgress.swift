@@ -16,7 +16,9 @@ struct LoadProgress: Sendable {
     let needsCare = !rest.isRepeatable && once == nil
     if rest.startedCount > 0 {
       let next = rest.startedCount == 1 ? "the next one" : "the next \(rest.startedCount)"
-      problem.hints.append("\(next) may have taken effect, too" + (needsCare ? "; look before you repeat any" : ""))
+      problem.hints.append(
+        "\(next) may have taken effect, too"
+          + (needsCare ? "; check the records before you send any request again" : ""))
     }
     if !needsCare, let hint = once?.resumption ?? tally.next(unanswered: rest.line) { problem.hints.append(hint) }
     if let advice = load?.advice(isResumed: tally.hasRepeats) { problem.hints.append(advice) }

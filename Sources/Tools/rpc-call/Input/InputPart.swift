@@ -14,7 +14,7 @@ struct InputPart {
       while let request = try input.next() {
         if let problem = request.problem, !keepsGoing {
           throw ToolError(
-            .usage, "\(problem)", hint: "--keep-going sends the others, --check checks them all and sends none")
+            .usage, "\(problem)", hint: "--keep-going sends the valid requests; --check checks all and sends none")
         }
         weight += request.body.count + 256
         requests.append(request)

@@ -42,6 +42,7 @@ struct LoadAccount {
       found.append(
         "\(counted(count, "row replaces", "rows replace")) an earlier one with the same key, first in line \(line)")
     }
-    return found + (hasUnchecked ? ["only the first \(Self.maximumKeyCount) keys were looked for in later rows"] : [])
+    return found
+      + (hasUnchecked ? ["only the first \(Self.maximumKeyCount) keys were checked for duplicates in later rows"] : [])
   }
 }

@@ -77,7 +77,7 @@ extension CommandFailure {
     case .timeout: Self.error("the command took too long", "COMMAND_TIMEOUT")
     case .tooLarge(let limit): Self.error("the command wrote more than \(limit) bytes", "TOO_LARGE")
     case .busy: Self.error("too many calls wait for the command", "BUSY")
-    case .unstarted: Self.error("the call waited too long for the command, which has not seen it", "BUSY")
+    case .unstarted: Self.error("the call waited too long for the command, and was never passed to it", "BUSY")
     case .abandoned: Self.error("the caller has given up", "ABANDONED")
     case .ended: Self.error("the command ended before it answered", "COMMAND_FAILED")
     case .stopping: Self.error("the server is stopping", "STOPPING")

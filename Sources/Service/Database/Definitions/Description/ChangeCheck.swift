@@ -64,7 +64,7 @@ struct ChangeCheck {
       guard let before = old.first(where: { $0.fullName == entry.fullName }) else {
         guard let index = entry.index, index.unique, previous.collection(index.collection) != nil else { continue }
         throw wrong(
-          "\(item.subject): a new index of an existing collection cannot be unique, since stored records may not be",
+          "\(item.subject): a new index of an existing collection cannot be unique, since stored records may have duplicates",
           at: item.place + ["unique"])
       }
       if before.index?.deprecated == true, entry.index?.deprecated != true {

@@ -50,7 +50,9 @@ struct TypeCheck {
   private func tooManyFlags(_ item: Description.Item) -> DescriptionError {
     description.wrong(
       "it has more than \(Self.maximumFlagCount) optional fields", item,
-      hint: "further ones can only be single values of built-in types: put the others first, or make them required")
+      hint:
+        "further optional fields must be single values of built-in types: put lists and other types first, or make them required"
+    )
   }
 
   private func checkLayout(_ item: Description.Item, _ types: TypeTable) throws(DescriptionError) {
@@ -95,7 +97,7 @@ struct TypeCheck {
     if let other = given.first(where: { !kind.contains($0) }) {
       throw description.wrong(
         "\(other) does not go with \(kind[0])", item, at: [other],
-        hint: other == "key" ? "the key of records is a member of their collection" : nil)
+        hint: other == "key" ? "the key of records is declared in their collection, not in their type" : nil)
     }
     switch kind[0] {
     case "fields": try checkFields(item)
@@ -196,7 +198,7 @@ struct TypeCheck {
     }
     guard !["raw", "none"].contains(name) else {
       throw description.wrong(
-        "\(subject) \(name) has no length of its own, so it cannot be stored", item, at: place,
+        "\(subject) \(name) does not encode its own length, so it cannot be stored", item, at: place,
         hint: "buffer holds any bytes")
     }
   }

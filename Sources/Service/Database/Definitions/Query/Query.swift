@@ -97,7 +97,9 @@ package struct Query: Sendable {
     let keys = (index.map { [$0] } ?? [nil] + collection.indexes.map(Optional.some)).map {
       RecordRange(collection, index: $0).key.map(\.path).joined(separator: ", ")
     }
-    guard first.plans.isEmpty else { throw FormError("after: it takes next of the last page of the same query") }
+    guard first.plans.isEmpty else {
+      throw FormError("after: expected the value of next from the previous page of the same query")
+    }
     throw FormError(
       "a bound with several fields names the first of these: \(keys.joined(separator: "; or ")); where compares any fields"
     )

@@ -17,7 +17,7 @@ extension ReplicaStatus {
     shortCount = short.count
     func others(_ count: Int) -> String { count > 1 ? ", and \(count - 1) more" : "" }
     if let (count, key) = short.min(by: <), let holders {
-      let advice = fileless?.description ?? "members keep one if they run with --drives and have room"
+      let advice = fileless?.description ?? "members keep a replica if they run with --drives and have room"
       waits.append(
         NodeWait(
           .copies,

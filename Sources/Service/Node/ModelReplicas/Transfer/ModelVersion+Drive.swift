@@ -25,7 +25,7 @@ extension ModelVersion.Pin {
   package func check(_ log: Hypercore) throws {
     guard try log.key != key || length > 0 && log.treeHash(at: length) != treeHash else { return }
     throw VersionMismatch(
-      description: "the log \(KeyIdentifier.encode(log.key)) has other blocks than the version pins")
+      description: "the log \(KeyIdentifier.encode(log.key)) has blocks that differ from those in the version")
   }
 }
 
@@ -46,7 +46,7 @@ extension ModelVersion.File {
   }
 
   package var mismatch: VersionMismatch {
-    VersionMismatch(description: "the drive has another /\(path) than the version")
+    VersionMismatch(description: "the file /\(path) differs between the drive and the version")
   }
 }
 

@@ -12,7 +12,7 @@ package struct Invitation: Sendable, Hashable {
       switch self {
       case .other: "that is not an invitation, which begins with \(Invitation.prefix)"
       case .damaged: "the invitation is cut off or mistyped"
-      case .tooNew: "the invitation is of a later release"
+      case .tooNew: "the invitation was made by a later release of hypertools"
       }
     }
   }

@@ -46,7 +46,7 @@ package struct Invitations {
   package mutating func use(_ secret: [UInt8], for writer: Fixed32, now: UInt64) throws(RegistryFailure) -> Item? {
     func refusal(_ text: String) -> RegistryFailure { .refused(text, .badInvitation) }
     guard let index = items.firstIndex(where: { $0.matches(secret) }) else {
-      throw refusal("The invitation is withdrawn, or not of this node")
+      throw refusal("The invitation was withdrawn, or was not made by this node")
     }
     if items[index].user == writer { return nil }
     guard items[index].user == nil else { throw refusal("Another node has used the invitation") }

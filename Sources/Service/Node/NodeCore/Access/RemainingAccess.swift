@@ -69,7 +69,7 @@ package struct RemainingAccess {
       .review,
       "each node's own options and permissions files still apply: "
         + (keys.isEmpty
-          ? "look there, and in --peer, for the removed node's keys"
+          ? "look in those options and files, and in --peer, for the removed node's keys"
           : "look there for the keys \(keys.map { KeyIdentifier.encode($0) }.joined(separator: " and "))")
         + ", and replace the tokens that its machine knows")
     if !isPrivate {

@@ -40,7 +40,7 @@ package final class RestoreCheck {
     else { return false }
     if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
       exchange.onNotice(
-        "I keep a log from before the restore from a peer, since it would harm the cluster that made the backup; if that "
+        "I refuse to send a peer a log from before the restore, since that would harm the cluster that made the backup; if that "
           + "cluster is gone for good, --share \(KeyIdentifier.encode(source)) lets all peers have such logs",
         "unshared")
     }

@@ -98,13 +98,13 @@ package struct MemberRefusal: Error {
   /// - Parameter force: what the user adds to force the change.
   package func hints(force: String, _ text: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> [String] {
     switch reason {
-    case .otherKey, .systemKey, .keyOfNode: ["give the local key that the new node prints"]
+    case .otherKey, .systemKey, .keyOfNode: ["name the new node by the local key that it prints"]
     case .lastIndexerReplaced:
       ["run `registry-admin add-writer \(text(key))`, and remove the old one once the new one is an indexer"]
     case .keepsVote(let lost): ["`registry-admin remove-writer \(text(lost))` removes the lost one"]
     case .lockedOut(_, let strangers):
       [
-        "first let each in by its server key: `registry-admin grant NAME --right read --key KEY`",
+        "first admit each of them by its server key: `registry-admin grant NAME --right read --key KEY`",
         strangers.isEmpty
           ? "then run this command at a running node to which they are connected"
           : "these peers are connected without heartbeats or a permission: \(strangers.map(text).joined(separator: ", "))",

@@ -43,7 +43,7 @@ struct DivergenceReport {
           "a majority that agrees: the view differs from that of \(names(signers))\(place(nil, signers.first)); give all "
             + "members the same deterministic programs", from: signers))
     } else if record.state != .sound {
-      waits.append(NodeWait(.replay, "the check that it computes the view that it has taken over"))
+      waits.append(NodeWait(.replay, "a check that it computes the same view as the one that it has fetched"))
     }
     var odd = members.compactMap { member in member.parting.map { (key: member.key, entry: Optional($0)) } }
     if !hasDiverged, dissent?.isOutnumbered == false {

@@ -53,7 +53,7 @@ struct MemberLiveness {
       let others = node.key == status.base.localKey ? "those of the others" : "this node's"
       return NodeWait(
         .clock,
-        "the clock of \(name(node.key)) is \(span) \(skew > 0 ? "ahead of" : "behind") \(others): set the wrong one",
+        "the clock of \(name(node.key)) is \(span) \(skew > 0 ? "ahead of" : "behind") \(others): correct the clock that is wrong",
         from: [node.key])
     }
   }

@@ -26,7 +26,7 @@ extension NodeStatus {
     }
     let own = base.writers.first(where: \.isLocal)
     if own?.isPendingIndexer == true {
-      return [NodeWait(.firstNode, "the first entry of its own log, which makes it an indexer", from: [local])]
+      return [NodeWait(.firstNode, "its own first log entry, which makes it an indexer", from: [local])]
     }
     let command = "run `\(admission ?? "registry-admin add-writer \(name(local))")` on an indexer"
     guard let member = own?.member else {

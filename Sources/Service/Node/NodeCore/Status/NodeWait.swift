@@ -63,7 +63,7 @@ extension NodeWait {
   public var isLasting: Bool { severity >= .needsOperator }
 
   public static let recoveryAdvice =
-    "if no peer has any of it, restore a backup, or create a new registry in a new folder"
+    "if no peer has any of the database, restore a backup, or create a new registry in a new folder"
 
   /// For a node that is not a member, and reaches no member that could add it.
   package static let newClusterAdvice =

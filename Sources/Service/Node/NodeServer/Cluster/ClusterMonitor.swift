@@ -39,7 +39,7 @@ final class ClusterMonitor: @unchecked Sendable {
   private static let patienceMilliseconds: UInt64 = TimeScale.scaled(60_000)
   private static let otherSecretText = "has another --cluster-secret, or none"
   private static let foreignText =
-    "belongs to another cluster; empty the stores of the wrong one, and its nodes join the other"
+    "belongs to another cluster; empty the stores of the unwanted cluster, and its nodes will join the other cluster"
 
   let cluster: NamedCluster
   /// The address of the cluster that leads to this node, once a probe has shown it.
@@ -189,7 +189,7 @@ final class ClusterMonitor: @unchecked Sendable {
     case .failure(let problem):
       guard exchange(&secretProblem, with: problem) != problem else { return nil }
       forgetProbes()
-      reporter.notice("\(problem.text); I add no node until that is mended", event: "cluster")
+      reporter.notice("\(problem.text); I add no node until that is corrected", event: "cluster")
       return nil
     case .success(let keys):
       let hadProblem = secretProblem.take() != nil

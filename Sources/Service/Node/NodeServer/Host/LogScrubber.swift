@@ -153,7 +153,7 @@ final class LogScrubber: @unchecked Sendable {
       $0.isEmpty
         ? "The head of \(name) is damaged" : "Block \($0.lowerBound) of \(name) is damaged, so I fetch it again"
     }
-    reporter.notice(text ?? "I have mended damage in \(name)", event: "log-damaged")
+    reporter.notice(text ?? "I have repaired damage in \(name)", event: "log-damaged")
   }
 
   private func removeRecoveredLosses(in store: Corestore) throws {

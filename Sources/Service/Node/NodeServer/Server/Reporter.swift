@@ -44,7 +44,7 @@ package final class Reporter: Sendable {
   /// Reports that the default address cannot be used.
   func fellBack(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
     notice(
-      "cannot listen on \(standard): \(reason); using \(address) this time, --listen names an address that stays",
+      "cannot listen on \(standard): \(reason); using \(address) this time, --listen sets a fixed address",
       event: "other-address")
   }
 

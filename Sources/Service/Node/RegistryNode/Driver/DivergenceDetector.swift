@@ -135,7 +135,7 @@ final class DivergenceDetector {
     }
     if record != stored { try node.save(record) }
     if let entry = record.parting, stored.parting == nil {
-      onNotice("I compute another view than the majority, first at \(node.text(of: entry))", "diverged")
+      onNotice("My view differs from that of the majority, first at \(node.text(of: entry))", "diverged")
     }
     try base.setAbstains(abstains(record, isOutnumbered: isOutnumbered))
     if !isOutnumbered, record.state == .sound, !awaitsPrograms { nextDeadline = nil }
@@ -205,7 +205,8 @@ final class DivergenceDetector {
 
   private func giveUp() -> DivergenceRecord.State {
     wantedBlocks = []
-    onNotice("I lack blocks or a program to check that I compute the view that I have taken over", "unchecked")
+    onNotice(
+      "I lack blocks or a program to check that I compute the same view as the one that I have fetched", "unchecked")
     return .sound
   }
 }

@@ -55,7 +55,7 @@ struct LogEndCheck {
   }
 
   private static let unconfirmedNotice =
-    "No peer has confirmed the end of my log since a reboot or move. I take writes, and vote when one has"
+    "No peer has confirmed the end of my log since a reboot or move. I accept writes, and vote once a peer has confirmed it"
 
   private enum Finding {
     /// No peer that counts has more of the log.

@@ -49,15 +49,15 @@ extension RegistryService {
     }
     guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {
       throw RegistryFailure.refused(
-        "The state at \(position) was compacted, or is of another history; begin again with the position of now",
+        "The state at \(position) was compacted, or belongs to another history; begin again from the current position (now)",
         .stateGone)
     }
     guard let records = try node.records.at(position.length) else {
-      throw FormError("this position is inside a transaction; take that of now").inside("at")
+      throw FormError("this position is inside a transaction; begin from the current position (now)").inside("at")
     }
     guard try !node.records.hadPredecessor(of: collection, at: position.length) else {
       throw RegistryFailure.refused(
-        "The collection of \(position) was dropped since; begin again with the position of now", .stateGone)
+        "The collection of \(position) has been dropped; begin again from the current position (now)", .stateGone)
     }
     return (records, try node.records.definition(at: position.length).collection(collection.fullName) ?? collection)
   }

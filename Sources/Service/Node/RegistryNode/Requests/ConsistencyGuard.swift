@@ -13,7 +13,7 @@ struct ConsistencyGuard {
   func check(_ need: RegistryRights.Need) throws(RegistryFailure) {
     guard options != CallOptions() else { return }
     if need != .read, ![.local, .settled].contains(options.consistency) {
-      throw .refused("\(call.method) writes, and only a read has a consistency", .badRequest)
+      throw .refused("\(call.method) is a write, and a consistency can be chosen only for a read", .badRequest)
     }
     if options.countsOnce, need != .write || NodeMethod(rawValue: call.method) == .useInvitation {
       throw .refused("\(call.method) changes no records, and takes no idempotency key", .badRequest)

@@ -58,7 +58,7 @@ extension ApplyProgramError: ToolErrorConvertible {
     case .nonsense(.version): status = .incompatible
     case .nonsense, .notDeterministic: status = .integrity
     }
-    hints.append("nothing after the last commit is stored; the next run continues there, see ab-apply(5)")
+    hints.append("nothing after the last commit is stored; the next run continues from that commit, see ab-apply(5)")
     return ToolError(status, description, hints: hints)
   }
 }

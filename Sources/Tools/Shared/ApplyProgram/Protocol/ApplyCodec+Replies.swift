@@ -57,7 +57,7 @@ extension ApplyCodec {
 
   private func appends(_ value: JSON) throws(ApplyProtocolError) -> [ApplyResult.Append] {
     if let list = value.array {
-      guard let first = views.first else { throw .member("append", expected: "an object with a member for each view") }
+      guard let first = views.first else { throw .member("append", expected: "an object with a field for each view") }
       return list.isEmpty ? [] : [ApplyResult.Append(view: first, blocks: try blocks(list))]
     }
     guard let object = value.object else { throw .member("append", expected: "an array or an object of arrays") }

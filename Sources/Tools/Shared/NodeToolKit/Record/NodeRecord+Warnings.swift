@@ -11,7 +11,8 @@ extension NodeRecord {
       present.has("--open-write") || Protection.allCases.contains { $0.namesWriters && present.has($0.rawValue) }
     if mark == Self.restoredMark {
       let lacking = (namesWriters ? [] : ["--rights"]) + ["--write-log", "--backup"].filter { !present.has($0) }
-      let text = "the backup had no options: if the old node had \(lacking.joined(separator: " or ")), give that again"
+      let text =
+        "the backup had no options: if the old node had \(lacking.joined(separator: " or ")), give those options again"
       return lacking.isEmpty ? [] : [text]
     }
     guard let last = try? lastRun(), let expected = try? protections() else { return [] }

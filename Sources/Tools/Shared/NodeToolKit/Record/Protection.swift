@@ -22,7 +22,7 @@ package enum Protection: String, CaseIterable {
     case .writers: "that permission to write has ended"
     case .administrators: "that permission has ended"
     case .rights: "those permissions have ended"
-    case .tokens: "those tokens are not asked for"
+    case .tokens: "HTTP clients are not asked for those tokens"
     case .tokenForReading: "HTTP may not ask readers for a token"
     case .auditLog: "the audit log has ended"
     case .backup: "this node makes no backups"

@@ -67,7 +67,9 @@ public struct Settings: Sendable {
   }
 
   public func noTime(_ text: String) -> ToolError {
-    ToolError(.usage, "\(place(of: .timeout)): not a time: \(text)", hint: "a time is a number with ms, s, m or h")
+    ToolError(
+      .usage, "\(place(of: .timeout)): not a time: \(text)",
+      hint: "give a duration as a number followed by ms, s, m or h")
   }
 
   /// The path of the configuration file, which need not exist; nil when there is no home folder.

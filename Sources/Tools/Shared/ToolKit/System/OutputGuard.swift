@@ -97,7 +97,7 @@ public enum OutputGuard {
       .refused, "\(name) was imported in place, and may be the only copy of a file of a drive",
       hints: [
         "\(here: "hc-drive import FOLDER DRIVE") without --in-place gives the store a copy; or write somewhere else",
-        "\(here: "hc-drive free DRIVE") gives up files that only earlier versions have",
+        "\(here: "hc-drive free DRIVE") deletes files that only earlier versions use",
       ])
   }
 
