@@ -51,7 +51,7 @@ package final class SnapshotRun {
     draft.findings.warn(of: "snapshot", reporter)
     let lacksDrives = !draft.findings.lackingDrives.isEmpty
     if lacksDrives, age != nil {
-      reporter.warning("no old snapshot is deleted, since it may have the last copy of what the new one lacks")
+      reporter.warning("nothing is thinned, since an older snapshot may have the last copy of missing files")
     }
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {

@@ -102,7 +102,7 @@ package struct WriteBatch {
   package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
-        "no space left for the store: the rest of its disk is reserved for deletions and votes",
+        "no space left for the store: the rest of its disk stays for deleting and voting",
         remedy: remedyForFullDisk, isDamaged: false)
     }
     var operations = try asked.map { try asSeen($0) }
