@@ -37,7 +37,7 @@ package struct ApplicationPages: Sendable {
   func check(_ request: HTTPRequest, for resource: Resource) throws(Refusal) {
     guard access.applicationOrigin(of: request) != nil else { return }
     switch resource {
-    case .schema, .list, .record, .history, .call, .outcome, .changes: return
+    case .schema, .openAPI, .list, .record, .history, .call, .outcome, .changes: return
     case .page, .drive, .status, .conflicts, .peers, .health, .ready, .metrics, .graph:
       throw Refusal(
         .forbidden, "FOREIGN_ORIGIN", "the pages of an application may use only records, calls and /changes")
