@@ -56,6 +56,9 @@ public struct Access: Sendable {
 
   package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
 
+  /// Whether reading needs no token at the address to which a request has come.
+  func isOpen(to request: HTTPRequest) -> Bool { isOpen && (isOpenOverHTTPS || !request.isEncrypted) }
+
   package func listens(at number: UInt16, isEncrypted: Bool = false) {
     (isEncrypted ? encryptedPort : plainPort).number.store(number, ordering: .relaxed)
   }
@@ -180,9 +183,7 @@ public struct Access: Sendable {
       }
       return caller
     }
-    guard isOpen, isOpenOverHTTPS || !request.isEncrypted else {
-      throw unauthorized(lapse(of: request) ?? Self.needsToken)
-    }
+    guard isOpen(to: request) else { throw unauthorized(lapse(of: request) ?? Self.needsToken) }
     if checksHost, !request.isEncrypted, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
       throw unauthorized(

@@ -138,7 +138,7 @@ public struct Router: Sendable {
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
-    case .openAPI: return openAPI
+    case .openAPI: return openAPI(for: request)
     case .list(let form) where request.method == "POST":
       return try RecordRequests.post(form, request, right: right, options: options)
     case .list(let form):
@@ -222,11 +222,11 @@ public struct Router: Sendable {
   }
 
   /// Asks `describe` first, which waits until a node that has just joined knows its database.
-  private var openAPI: Step {
+  private func openAPI(for request: HTTPRequest) -> Step {
     .ask(Self.describe) { result in
       .continuing {
         _ = try result.refusing()
-        return APIDescription(try observer.node.definition(), commands: commands, access).step
+        return APIDescription(try observer.node.definition(), commands: commands, access, for: request).step
       }
     }
   }

@@ -22,10 +22,10 @@ package struct APIDescription: Sendable {
   /// Describes a node that has no commands and no public path, and that wants a token for each request.
   package init(_ definition: Definition) { self.definition = definition }
 
-  /// Describes a running node.
-  init(_ definition: Definition, commands: [String], _ access: Access) {
+  /// Describes a running node to the sender of a request.
+  init(_ definition: Definition, commands: [String], _ access: Access, for request: HTTPRequest) {
     (self.definition, self.commands) = (definition, commands)
-    (publicPath, isOpen) = (access.address?.path ?? "", access.isOpen)
+    (publicPath, isOpen) = (access.address?.path ?? "", access.isOpen(to: request))
   }
 
   /// Answers `GET /openapi.json`. The document grows with the schema, so another thread than the node's makes it.
