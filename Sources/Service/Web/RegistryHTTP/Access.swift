@@ -45,7 +45,8 @@ public struct Access: Sendable {
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
-  private let (plainPort, encryptedPort) = (Port(), Port())
+  private let plainPort = Port()
+  private let encryptedPort = Port()
 
   /// - Parameters:
   ///   - isOpen: whether reading a public registry needs no token.
