@@ -13,11 +13,11 @@ extension Components {
     let page = named("\(isEntries ? "entries" : collection.name) page") { [self] in
       let next = isEntries ? JSONSchema.either([JSONSchema.text, cursor]) : cursor
       return JSONSchema.object([(member, JSONSchema.array(record(collection))), ("next", next)], required: [member])
-        .described("Only a page without `next` is the last one.")
+        .described("Only a page without 'next' is the last one.")
     }
     let count = named("record count") { [self] in
       JSONSchema.object([("count", JSONSchema.count), ("next", cursor)], required: ["count"])
-        .described("With `next`, the count is not finished: add up the pages.")
+        .described("With 'next', the count is not finished: add up the pages.")
     }
     let plan = named("query plan") {
       let (flag, texts) = (JSONSchema.flag, JSONSchema.array(JSONSchema.text))
@@ -53,7 +53,7 @@ extension Components {
   var feedRequest: JSON {
     named("feed request") {
       JSONSchema.closedObject(Query.feedMembers.map { ($0, JSONSchema.text) }, required: ["since"])
-        .described("Asks for the signed changes after a position, `0` or `now`, and waits a while if there are none.")
+        .described("Asks for the signed changes after a position, '0' or 'now', and waits a while if there are none.")
     }
   }
 
@@ -68,7 +68,7 @@ extension Components {
     named("\(collection.name) history") { [self] in
       let members = [
         ("changes", JSONSchema.array(change(collection))),
-        ("next", JSONSchema.count.described("Pass it as `before` for older changes.")),
+        ("next", JSONSchema.count.described("Pass it as 'before' for older changes.")),
         ("historyStart", JSONSchema.count.described("A compaction has kept only the last change before this block.")),
       ]
       return JSONSchema.object(members, required: ["changes"])
@@ -87,12 +87,12 @@ extension Components {
         ("length", JSONSchema.count),
       ]
       return JSONSchema.object(members, required: ["op"]).described(
-        "The value of `put` is the record, and that of `del` its key. Only a feed has `truncate`, with a length.")
+        "The value of 'put' is the record, and that of 'del' its key. Only a feed has 'truncate', with a length.")
     }
   }
 
   private var cursor: JSON {
-    named("page cursor") { ["type": "object", "description": "Pass it unchanged as `after` for the next page."] }
+    named("page cursor") { ["type": "object", "description": "Pass it unchanged as 'after' for the next page."] }
   }
 
   private func queryMember(_ name: String, isEntries: Bool) -> JSON {

@@ -45,11 +45,11 @@ extension Components {
       )
     case "limit":
       (count, "The most items in a page: \(Query.defaultLimit) by default, and up to \(Query.maximumLimit).")
-    case "after": (text, "`next` of the last page.")
-    case "before": (count, "`next` of the last page.")
+    case "after": (text, "'next' of the last page.")
+    case "before": (count, "'next' of the last page.")
     case "versions": (flag, "In a registry, adds the changes of versions, branches and tags.")
     case "since":
-      (text, "The position after which the feed begins: the id of an event, the ETag of a list, `0` or `now`.")
+      (text, "The position after which the feed begins: the id of an event, the ETag of a list, '0' or 'now'.")
     case "collection": (text, "Only the changes of this collection.")
     case "prefix": (text, "Only the records whose key begins with this text.")
     default: (text, "")
@@ -68,10 +68,10 @@ extension Components {
       (text, "Several values for the comparison \(name), as a JSON object with the names of their fields.")
     case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
     case "search": (text, "Words that a record must contain, in any case.")
-    case "after": (text, "`next` of the last page\(form.isEntries ? ": a name, or an object" : ",") as JSON text.")
+    case "after": (text, "'next' of the last page\(form.isEntries ? ": a name, or an object" : ",") as JSON text.")
     case "reverse": (flag, "The last records first.")
     case "at": (text, "Read an earlier state: the ETag of a list. It keeps all pages in one state.")
-    case "only.where": (text, "Conditions such as `count>=2 and item=tea`.")
+    case "only.where": (text, "Conditions such as 'count>=2 and item=tea'.")
     case "only.count": (flag, "Answer with the number of records.")
     case "only.plan": (flag, "Answer with the way in which the records would be found.")
     case "only.values":

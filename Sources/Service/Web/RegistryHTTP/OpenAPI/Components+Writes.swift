@@ -38,7 +38,7 @@ extension Components {
       }
       let sections = PatchSection.allCases.map { ($0.rawValue, anyObject) }
       return JSONSchema.closedObject(members + sections, required: hasKey ? keys : []).described(
-        "The fields to change. `.if` has conditions on fields of any type, and `.merge` has objects to merge into fields."
+        "The fields to change. '.if' has conditions on fields of any type, and '.merge' has objects to merge into fields."
       )
     }
   }

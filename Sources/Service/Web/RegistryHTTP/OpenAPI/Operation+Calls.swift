@@ -20,11 +20,11 @@ extension Operation {
     if call.storesRecords {
       operation.take(.prefer)
       operation.answer(
-        .ok, "The stored records, if `Prefer` asks for them.", components.storedRecords(collection(of: call)),
+        .ok, "The stored records, if 'Prefer' asks for them.", components.storedRecords(collection(of: call)),
         headers: [.preferenceApplied, .replayed])
     }
     operation.answerWithTicket(components)
-    operation.answer(.noContent, "The write is stored. With `wait=signed`, it has held.", headers: [.replayed])
+    operation.answer(.noContent, "The write is stored. With 'wait=signed', it has held.", headers: [.replayed])
     return operation
   }
 
@@ -80,7 +80,7 @@ extension Operation {
       request = components.requests.schema(program.requestType)
       guard let type = program.replyType else { break }
       let reply = components.reply(program.operation, components.answers.schema(type))
-      answer(.ok, "With `wait=signed`, the reply of the program.", reply, headers: [.replayed])
+      answer(.ok, "With 'wait=signed', the reply of the program.", reply, headers: [.replayed])
     }
     bodies = [(Self.jsonType, request)]
     switch method {

@@ -22,7 +22,7 @@ extension Operation {
     parameters += zip(Self.variables(of: form.collection), form.collection.key).map { name, field in
       var (schema, text) = (components.requests.parameter(field.type), "The field \(field.path) of the key.")
       if schema["type"] == "string" { schema = schema.with("minLength", 1) }
-      if field.holdsStrings, !form.isEntries { text += " Write `=.` for one dot, and `=..` for two." }
+      if field.holdsStrings, !form.isEntries { text += " Write '=.' for one dot, and '=..' for two." }
       return Self.parameter(name, in: "path", schema, text)
     }
   }
@@ -32,7 +32,7 @@ extension Operation {
     var operation = Operation("list \(name)", "List, count or search the records of \(name)", form)
     operation.take(.ifNoneMatch)
     operation.answer(
-      .ok, "A page of records, unless `only.count`, `only.plan` or `only.values` asks for another answer.",
+      .ok, "A page of records, unless 'only.count', 'only.plan' or 'only.values' asks for another answer.",
       components.listAnswer(form.collection, isEntries: form.isEntries, or: [components.distinctValues]),
       headers: [.tag, .link, .warning])
     operation.answer(.notModified, "The database has not changed.", headers: [.tag])
@@ -70,7 +70,7 @@ extension Operation {
       operation.bodies = [
         (jsonType, components.patch(collection, hasKey: false)), (JSONBody.mergePatchType, components.anyObject),
       ]
-      operation.answer(.ok, "The patched record, if `Prefer` asks for it.", record, headers: headers)
+      operation.answer(.ok, "The patched record, if 'Prefer' asks for it.", record, headers: headers)
       operation.answerWithTicket(components)
       operation.answer(.noContent, "The patch has held.", headers: [.replayed])
     case "DELETE":
@@ -112,7 +112,7 @@ extension Operation {
     var operation = Operation(name: "follow changes", summary: "Follow the changes of records as they happen")
     operation.take(.lastEventID)
     operation.answer(
-      .ok, "Server-sent events without an end. Each has a change as JSON in `data`, and its position in `id`.",
+      .ok, "Server-sent events without an end. Each has a change as JSON in 'data', and its position in 'id'.",
       JSONSchema.text, type: Router.eventStream.fields["Content-Type"] ?? "")
     return operation
   }
