@@ -45,7 +45,7 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("share"),
     help: ArgumentHelp(
-      "Also serve this log, or `all` logs, to peers that know the key; repeatable.", valueName: "log"))
+      "Also serve this log to peers that know its key; repeatable; all means every log.", valueName: "log"))
   var shared: [LogReference] = []
 
   @Flag(

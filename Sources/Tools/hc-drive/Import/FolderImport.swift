@@ -85,7 +85,7 @@ struct FolderImport: ContentKeeper {
       guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
       throw ToolError(
         .integrity, "\(reader.path) has other bytes than before, though nothing has written to it",
-        hint: "put a good copy in its place; or `touch` the file to import it as it is")
+        hint: "put a good copy in its place, or touch the file to import it as it is")
     }
     guard !isRight, let contents else { return true }
     guard let blockSize = try old.blockByteCount() else { return try isInStore(old) }
