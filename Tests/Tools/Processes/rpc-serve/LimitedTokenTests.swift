@@ -113,7 +113,9 @@ import Testing
       const [plainFetch, refused, seen] = [fetch, [], []]
       window.fetch = async (address, options) => {
         const reply = await plainFetch(address, options)
-        if (!reply.ok && options.headers.Authorization) refused.push(reply.status + ' ' + address)
+        // The page learns from a 404 that a model is gone.
+        const isGone = reply.status === 404 && address.includes('nlp/left')
+        if (!reply.ok && !isGone && options.headers.Authorization) refused.push(reply.status + ' ' + address)
         return reply
       }
       const visit = async (place, words) => {

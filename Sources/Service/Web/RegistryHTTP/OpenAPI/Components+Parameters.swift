@@ -18,9 +18,13 @@ extension Components {
     }
     for field in fields {
       let schema = requests.parameter(field.type)
-      // `eq.FIELD` is needed only where the plain name means something else.
-      let exact = (RecordSelection.parameters + ["_"]).containsExactly(field.path) ? "eq." + field.path : field.path
+      // `eq.FIELD` is needed only where the plain name means something else. In the functions of openapi-python-client,
+      // `params` and `headers` are local variables, which would be sent as the filter.
+      let isTaken = (RecordSelection.parameters + ["_", "params", "headers"]).containsExactly(field.path)
+      let exact = isTaken ? "eq." + field.path : field.path
       parameters.append(Operation.parameter(exact, in: "query", schema, "\(field.path) = this value"))
+      // Generators drop punctuation from names, so `lt.#` would collide with the parameter `lt`.
+      guard field.path.contains(where: { $0.isLetter || $0.isNumber }) else { continue }
       for comparison in Criterion.Comparison.allCases
       where comparison != .eq && RecordSelection.comparisons.contains(comparison.rawValue) {
         let (name, text) = ("\(comparison.rawValue).\(field.path)", "\(field.path) \(comparison.sign) this value")
