@@ -5,7 +5,10 @@ import Definitions
 ///
 /// A deletion records only the name that its model had. The model may since have been renamed or deleted, and another
 /// model may have taken the name. So single versions belong to the model with which parents connect them, directly or
-/// by way of other versions in the trash. Names decide only if the versions in between are gone.
+/// by way of other versions in the trash.
+///
+/// If the versions in between are gone, as after a squash, only names are left. A guess by names never leads away from the
+/// recorded name, since a wrong guess would hand the versions to another team, which could read or purge them.
 package final class TrashOwners {
   package enum Owner: Hashable {
     case model(String)
@@ -18,11 +21,16 @@ package final class TrashOwners {
   package struct Deletion {
     package let item: TrashItem
     package let owner: Owner
+    /// Whether the recorded name leads to the owner. If only parents do, the link may come from a single version that an
+    /// operator has given to another team.
+    fileprivate var isLinkedByName = true
 
     /// The model's present or last name; for an unclear owner, the recorded name.
     package var name: String { if case .unclear = owner { item.name } else { owner.names[0] } }
     /// The names for which a caller needs a permission, to see the deletion or to change it.
-    package var names: [String] { [name] + owner.names.filter { !$0.isExactly(name) } }
+    package var names: [String] {
+      [name] + (owner.names + (isLinkedByName ? [] : [item.name])).filter { !$0.isExactly(name) }
+    }
   }
 
   private typealias History = [(id: VersionID, time: UInt64, parent: VersionID?)]
@@ -34,6 +42,8 @@ package final class TrashOwners {
   private var items: [ExactText?: [TrashItem]] = [:]
   private var families: [ExactText?: Families] = [:]
   private var allOwners: [Owner]?
+  /// By recorded name and place.
+  private var oldestVersions: [[ExactText]: History.Element?] = [:]
 
   package init(_ notes: VersionTable) { self.notes = notes }
 
@@ -42,10 +52,8 @@ package final class TrashOwners {
     try trash(of: nil).filter(isWanted).map(deletion)
   }
 
-  package func deletion(_ item: TrashItem) throws -> Deletion { Deletion(item: item, owner: try owner(of: item)) }
-
-  private func owner(of item: TrashItem) throws -> Owner {
-    if item.isWholeModel { return .deleted(item) }
+  package func deletion(_ item: TrashItem) throws -> Deletion {
+    if item.isWholeModel { return Deletion(item: item, owner: .deleted(item)) }
     let wholes = try trash(of: item.name).filter { $0.isWholeModel && $0.time >= item.time }
     let holders = wholes.reversed().map(Owner.deleted) + [.model(item.name)]
     let moved = try notes.newName(of: item.name).flatMap { name in
@@ -53,11 +61,15 @@ package final class TrashOwners {
     }
     let near = holders + [moved].compactMap(\.self)
     // The search widens step by step, since the last step reads every version of the registry.
-    if let found = try first(of: near, linkedWith: history(item.place).links) { return found }
-    if let found = try first(of: near, linkedWith: family(of: item, among: item.name)) { return found }
-    if let found = try first(of: near + everyOwner(), linkedWith: family(of: item, among: nil)) { return found }
+    let found =
+      try first(of: near, linkedWith: history(item.place).links)
+      ?? first(of: near, linkedWith: family(of: item, among: item.name))
+      ?? first(of: near + everyOwner(), linkedWith: family(of: item, among: nil))
+    if let found { return Deletion(item: item, owner: found, isLinkedByName: near.contains(found)) }
     let candidates = try [holders[0], moved].compactMap(\.self).filter { try mayHaveHad(item, $0) }
-    return Set(candidates).count == 1 ? candidates[0] : .unclear(candidates: candidates.flatMap(\.names))
+    let isRecordedHolder = Set(candidates) == [holders[0]]
+    return Deletion(
+      item: item, owner: isRecordedHolder ? holders[0] : .unclear(candidates: candidates.flatMap(\.names)))
   }
 
   private func first(of owners: [Owner], linkedWith ids: Set<VersionID>) throws -> Owner? {
@@ -66,16 +78,24 @@ package final class TrashOwners {
 
   /// Whether a model exists, and is not known to have begun after a deletion.
   private func mayHaveHad(_ item: TrashItem, _ owner: Owner) throws -> Bool {
-    let (own, links) = try history(owner.place)
-    let thinned = try trash(of: item.name).filter {
-      try !$0.isWholeModel && !family(of: $0, among: nil).isDisjoint(with: links)
-    }
-    guard let oldest = try (own + thinned.flatMap { try history($0.place).versions }).min(by: { $0.time < $1.time })
-    else { return false }
+    guard let oldest = try oldestVersion(of: owner, deletedAs: item.name) else { return false }
     return oldest.parent != nil || oldest.time <= item.time
   }
 
   // MARK: What is read only once
+
+  /// The oldest version of a model, including its single versions in the trash that have a recorded name.
+  private func oldestVersion(of owner: Owner, deletedAs name: String) throws -> History.Element? {
+    let key = [ExactText(name), ExactText(owner.place)]
+    if let known = oldestVersions[key] { return known }
+    let (own, links) = try history(owner.place)
+    let thinned = try trash(of: name).filter {
+      try !$0.isWholeModel && !family(of: $0, among: nil).isDisjoint(with: links)
+    }
+    let oldest = try (own + thinned.flatMap { try history($0.place).versions }).min { $0.time < $1.time }
+    oldestVersions[key] = .some(oldest)
+    return oldest
+  }
 
   /// The finished versions of a model or of a place, and the ids of those versions and of their parents.
   private func history(_ place: String) throws -> (versions: History, links: Set<VersionID>) {
