@@ -60,7 +60,8 @@ extension SignedRegistry {
     var address = TrashAddress("\(name)@\(revision)")
     guard (try? entries.get(name)) != nil else { return address }
     switch deletion.owner {
-    case .model: break
+    // The versions of another model may have been deleted under this name.
+    case .model(let owner): if !owner.isExactly(name) { return nil }
     case .deleted: address.newName = TrashAddress.freeName
     case .unclear: address.newName = name
     }
