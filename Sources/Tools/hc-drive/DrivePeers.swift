@@ -62,7 +62,7 @@ final class DrivePeers {
     }
   }
 
-  static let continuation = "what was fetched is kept: free some space, and run the same command again"
+  static let continuation = "free some space, and run the same command again; the data fetched so far is kept"
 
   /// Fetches the list of files: that of the version, or else the newest.
   ///
@@ -78,10 +78,10 @@ final class DrivePeers {
       return true
     } catch var error as ToolError {
       if error.status == .negative, !searches {
-        error.hints.append("another --peer may have it, or one that --dht NODES finds")
+        error.hints.append("try another --peer, or pass --dht NODES to find peers")
       }
       guard drive.log.length > 0, error.status == .temporary, pinned == nil else { throw error }
-      Messages.warning("\(error.message): reading version \(drive.version), which is stored here")
+      Messages.warning("\(error.message); reading the locally stored version \(drive.version) instead")
       return false
     }
   }
@@ -102,8 +102,8 @@ final class DrivePeers {
       if mayHelp, policy != .head, try borrow(log, policy, text, byteCount: byteCount) { return }
       guard error.status == .negative, let pinned, pinned.hasCopies, pin(of: log)?.fork == log.fork else { throw error }
       throw ToolError(
-        .temporary, "the nodes that were reached lack files of \(pinned.text), which others have",
-        hint: "\(here: "hc-drive versions") tells which nodes have the version")
+        .temporary, "the reachable nodes lack some files of \(pinned.text); other nodes have those files",
+        hint: "\(here: "hc-drive versions") shows which nodes have the version")
     }
   }
 

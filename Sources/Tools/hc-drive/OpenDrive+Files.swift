@@ -22,8 +22,8 @@ extension Drive {
     if lost.contains(where: { $0.condition == .damaged || $0.path.hasPrefix(folder) }) {
       Messages.hint(
         isOwn
-          ? "\(here: "hc-drive import FOLDER DRIVE") mends it with a good copy from that folder"
-          : "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") fetches it again")
+          ? "\(here: "hc-drive import FOLDER DRIVE") repairs the drive from good copies of the files in FOLDER"
+          : "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") fetches the damaged or missing files again")
     } else if !lost.isEmpty {
       Messages.hint(
         isOwn
@@ -45,7 +45,8 @@ extension OpenDrive {
   /// Whether large files may lie outside of the store alone. Not if other nodes count on its copy.
   func allowsInPlace(_ location: StoreLocation) throws -> Bool {
     guard try Pins(of: drive.log, in: store, directory: location.resolve().path).isHolder else { return true }
-    Messages.note("--in-place has no effect: the node of this store keeps a copy of the drive's versions")
+    Messages.note(
+      "--in-place has no effect, because the node of this store must keep its own copy of the drive's versions")
     return false
   }
 
@@ -108,5 +109,6 @@ extension OpenDrive {
 extension ToolError {
   /// The blocks of an encrypted drive are not the bytes of its files.
   static let encryptedInPlace = ToolError(
-    .refused, "an encrypted drive needs a copy of its files in the store", hint: "leave out --in-place")
+    .refused, "an encrypted drive cannot use files in place: it requires a copy of its files in the store",
+    hint: "leave out --in-place")
 }

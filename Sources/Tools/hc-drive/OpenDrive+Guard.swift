@@ -29,12 +29,12 @@ extension OpenDrive {
     if try store.mayLackOwnBlocks(), let version = try drive.lastVersionWithContents() {
       throw ToolError(
         .refused,
-        "the drive \(text) lists contents that were written after those in this store, and a second history would "
-          + "ruin it permanently",
+        "cannot write to the drive \(text): this store lacks the newest contents that the drive "
+          + "lists, so a write would fork the drive's history and ruin it permanently",
         hints: [
-          "`\(fetching)` learns where they end, from a peer that has read the newest files",
-          "if no peer has them: `hc-log truncate\(guardian.option) \(try guardian.word(for: drive.log)) \(version)` "
-            + "drops the versions that need them",
+          "`\(fetching)` fetches the true length of the contents from a peer that has read the newest files",
+          "if no peer has those contents, `hc-log truncate\(guardian.option) "
+            + "\(try guardian.word(for: drive.log)) \(version)` drops the versions that need them",
         ])
     }
     try store.endDoubt(about: drive.contents())

@@ -53,7 +53,9 @@ struct OpenDrive {
     let key = try model?.drive ?? reference.key(in: options.location)
     let pinned = ignoresPin || version != nil ? nil : model?.pinned
     if version != nil, let pinned = model?.pinned {
-      Messages.warning("nothing pins these files: --at names a state of the drive, and not \(pinned.text)")
+      Messages.warning(
+        "the files are not checked against a signed version, because --at "
+          + "selects a state of the drive instead of \(pinned.text)")
     }
     let searches = try peers?.searches(for: reference) == true || peers?.searchesLostEnd(of: key, options) == true
     let member =
@@ -66,7 +68,7 @@ struct OpenDrive {
     {
       idleNode = ToolError(
         .temporary, "the store does not have all of \(pinned.text) yet, and its node is not running",
-        hint: "start it, or name another with --server KEY@ADDRESS")
+        hint: "start the node, or pass --server KEY@ADDRESS to use another node")
     }
     store =
       try hasPeers
@@ -113,14 +115,14 @@ struct OpenDrive {
       if self.peers != nil, let pin = pinned?.version.list, drive.log.fork == pin.fork {
         throw ToolError(
           .temporary, "the nodes do not have the list of files of \(text) yet",
-          hint: "\(here: "hc-drive versions") tells which nodes have the version")
+          hint: "\(here: "hc-drive versions") shows which nodes have the version")
       }
       // Not every verb has the option.
       let remedy =
         peers == nil ? "\(here: "hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))")" : "--peer KEY@ADDRESS"
       throw idleNode
         ?? ToolError(
-          .negative, "the list of files of \(text) is not complete here",
+          .negative, "this store has only a part of the list of files of \(text)",
           hint: "\(remedy) fetches the rest from a peer")
     }
     if isNewest, drive.log.fork > 0 { try fetchContentsHead() }
@@ -150,16 +152,16 @@ struct OpenDrive {
     if let fork = reference.fork, fork != drive.log.fork {
       throw ToolError(
         .negative,
-        "the link is from before or after a truncation of the drive: it names fork \(fork), the drive has "
-          + "\(drive.log.fork)")
+        "the link is for fork \(fork) of the drive, but the drive is at fork "
+          + "\(drive.log.fork) here; each truncation of a drive starts a new fork")
     }
     guard let version = version ?? reference.version else { return drive }
     guard version <= drive.version else {
-      throw ToolError(.negative, "the drive has version \(drive.version), not \(version) yet")
+      throw ToolError(.negative, "the drive has no version \(version) yet; its newest version is \(drive.version)")
     }
     guard try drive.isVersion(version) else { throw DriveError.notAVersion(version) }
     if let hash = reference.treeHash, try drive.log.treeHash(at: version) != hash {
-      throw ToolError(.integrity, "version \(version) of the drive is not the one that the link names")
+      throw ToolError(.integrity, "version \(version) of the drive does not match the hash in the link")
     }
     return try drive.checkout(version)
   }
@@ -223,13 +225,13 @@ struct OpenDrive {
   /// - Throws: ``ToolError`` with status ``ExitStatus/negative`` when there is none.
   func file(_ path: DrivePath) throws -> DriveFile {
     do { if let file = try drive.file(following: path) { return file } } catch DriveError.aboveRoot(let link) {
-      throw ToolError(.negative, "the link \(path) leads out of the drive, to \(link)")
+      throw ToolError(.negative, "the link \(path) points outside the drive, to \(link)")
     }
     if path != .root, let link = try drive.file(path)?.entry.link {
       if let place = try? DrivePath(link, in: path.folder), try !drive.members(of: place).isEmpty {
-        throw ToolError(.negative, "the link \(path) leads to the folder \(place)")
+        throw ToolError(.negative, "the link \(path) points to the folder \(place), not to a file")
       }
-      throw ToolError(.negative, "the link \(path) leads to \(link), which the drive does not have")
+      throw ToolError(.negative, "the link \(path) points to \(link), which does not exist in the drive")
     }
     let name = SafeText.word(text)
     if try path == .root || !drive.members(of: path).isEmpty {

@@ -65,7 +65,7 @@ final class ServedDrives {
     // A server that this one has dialled only offers what it has.
     if stream.role == .responder, let peer = stream.remotePublicKey {
       let what = drive.map { "the drive \(KeyIdentifier.encode($0.list)), which" } ?? "a drive that"
-      refusals.warn("refused \(KeyIdentifier.encode(peer)): it asks for \(what) is not served here")
+      refusals.warn("refused the peer \(KeyIdentifier.encode(peer)): it asked for \(what) is not served here")
     }
     return false
   }

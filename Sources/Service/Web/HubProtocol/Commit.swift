@@ -46,7 +46,8 @@ package struct Commit {
     for (position, piece) in bytes.split(separator: 10, omittingEmptySubsequences: false).enumerated() {
       if position > 0 { try endLine(keep) }
       guard line.count + piece.count <= Self.maximumLineByteCount else {
-        throw HubError.tooLarge("a line of a commit has at most 4 MiB: send large files by LFS or Xet")
+        throw HubError.tooLarge(
+          "a line of the commit request exceeds the limit of 4 MiB; send large files by LFS or Xet")
       }
       line += piece
     }
@@ -54,16 +55,18 @@ package struct Commit {
 
   package mutating func end(keep: ([UInt8]) throws -> Fixed32) throws {
     try endLine(keep)
-    guard hasHeader else { throw HubError.bad("a commit begins with its header") }
+    guard hasHeader else { throw HubError.bad("a commit request must begin with a header line") }
   }
 
   private mutating func endLine(_ keep: ([UInt8]) throws -> Fixed32) throws {
     let text = exchange(&line, with: [])
     guard text.contains(where: { $0 > 32 }) else { return }
     guard let json = try? JSON(parsing: text), let key = json["key"]?.string, let value = json["value"] else {
-      throw HubError.bad("each line of a commit is a JSON object with key and value")
+      throw HubError.bad("each line of a commit request must be a JSON object with the fields key and value")
     }
-    guard hasHeader != (key == "header") else { throw HubError.bad("a commit has one header, in its first line") }
+    guard hasHeader != (key == "header") else {
+      throw HubError.bad("a commit request must have exactly one header, in its first line")
+    }
     guard hasHeader else { return try read(header: value) }
     var path = value["path"]?.string ?? ""
     if key == "deletedFolder", path.utf8.last == UInt8(ascii: "/") { path = String(path.unicodeScalars.dropLast()) }
@@ -79,13 +82,13 @@ package struct Commit {
     case "lfsFile": changes.append((path, .put(try Fixed32(sha256: value["oid"]?.string))))
     case "deletedFile": changes.append((path, .deleteFile))
     case "deletedFolder": changes.append((path, .deleteFolder))
-    default: throw HubError.bad("a commit has no lines of the kind \(key.prefix(40))")
+    default: throw HubError.bad("the commit request has a line with the unsupported key \(key.prefix(40))")
     }
   }
 
   private static let tooMany =
-    "a version may take 1 MiB with the paths and hashes of its files, about 12,000; put many small files into Parquet "
-    + "or archives. Earlier commits of this upload stay on the branch"
+    "too many files: the paths and hashes of a version are limited to 1 MiB, about 12,000 files; pack small "
+    + "files into Parquet files or archives. Earlier commits of this upload remain on the branch"
 
   private mutating func read(header: JSON) throws(HubError) {
     hasHeader = true
@@ -95,10 +98,12 @@ package struct Commit {
     }
     message = ["summary", "description"].compactMap { header[$0]?.string }.filter { !$0.isEmpty }.joined(
       separator: "\n\n")
-    guard message.utf8.count <= Self.maximumMessageByteCount else { throw .tooLarge("a message has at most 64 KiB") }
+    guard message.utf8.count <= Self.maximumMessageByteCount else {
+      throw .tooLarge("the commit message exceeds the limit of 64 KiB")
+    }
     guard let id = header["parentCommit"], !id.isNull else { return }
     guard let text = id.string, (5...40).contains(text.utf8.count), text.allSatisfy(\.isHexDigit) else {
-      throw .bad("parentCommit has 5 to 40 hex digits")
+      throw .bad("parentCommit must be a commit id of 5 to 40 hex digits")
     }
     parent = text.lowercased()
   }
@@ -112,8 +117,9 @@ package struct Commit {
       : path.utf8.contains { $0 < 32 || $0 == 127 || $0 == UInt8(ascii: "\\") }
         ? "it has a backslash or a control character"
         : parts.contains { $0 == ".git" || $0.hasPrefix(".hc-drive.part") }
-          ? "other programs keep their own files there" : DrivePath(unchecked: Array("/\(path)".utf8)).diskProblem
-    if let problem { throw .bad("\(path.prefix(200)) cannot be the path of a file: \(problem)") }
+          ? "it uses a name that is reserved for git or hc-drive"
+          : DrivePath(unchecked: Array("/\(path)".utf8)).diskProblem
+    if let problem { throw .bad("invalid file path \(path.prefix(200)): \(problem)") }
   }
 
   // MARK: Applying
@@ -135,14 +141,15 @@ package struct Commit {
     files = files.filter { !gone.contains($0.key) && gone.isDisjoint(with: Self.folders(of: [$0.key])) }
     for case (let path, .put(let hash)) in changes {
       guard let size = try size(hash) else {
-        throw HubError.bad("the content of \(path) has not arrived here, or too long ago: upload it again")
+        throw HubError.bad(
+          "the content of \(path) was not uploaded to this node, or the upload has expired; upload the file again")
       }
       // The protocol has no modes.
       let kind: ModelVersion.File.Kind = before[path]?.kind == .executable ? .executable : .plain
       files[path] = ModelVersion.File(path: path, kind: kind, byteCount: size, hash: hash)
     }
     if let both = Self.folders(of: files.keys).intersection(files.keys).min() {
-      throw HubError.bad("\(both.text) would be a file and a folder")
+      throw HubError.bad("after this commit, \(both.text) would be both a file and a folder")
     }
     guard files.keys.reduce(0, { $0 + $1.text.utf8.count + 35 }) < ModelVersion.maximumSize else {
       throw HubError.tooLarge(Self.tooMany)
@@ -165,7 +172,7 @@ package struct Commit {
 extension Fixed32 {
   package init(sha256 text: String?) throws(HubError) {
     guard let hash = text.flatMap({ Hex.decode($0) }).flatMap({ Fixed32($0) }) else {
-      throw .bad("a hash has 64 hex digits")
+      throw .bad("a SHA-256 hash must have 64 hex digits")
     }
     self = hash
   }

@@ -18,7 +18,7 @@ package struct GitIgnore {
 
   /// Each path of an upload is compared with each rule.
   package static func check(byteCount: UInt64) throws(HubError) {
-    if byteCount > 128 << 10 { throw .tooLarge(".gitignore has more than 128 KiB") }
+    if byteCount > 128 << 10 { throw .tooLarge(".gitignore exceeds the limit of 128 KiB") }
   }
 
   /// The last rule that matches decides, and none brings back what lies in an ignored folder.

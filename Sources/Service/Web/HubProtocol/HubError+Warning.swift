@@ -12,9 +12,10 @@ extension HubError {
     if status == 401 {
       return switch token {
       case .lapsed(let reason): reason
-      case .staleAddress: "this address has expired, or is from another node or from before a restart; try again"
-      case .unknown: "this server does not know the token, which is mistyped or revoked" + Self.cacheRemark(for: route)
-      case .missing: "this server needs a token, which clients take from HF_TOKEN" + Self.cacheRemark(for: route)
+      case .staleAddress: "this presigned URL has expired, or was issued by another node or before a restart; try again"
+      case .unknown:
+        "this server does not know the token, which may be mistyped or revoked" + Self.cacheRemark(for: route)
+      case .missing: "this server requires a token; set HF_TOKEN for the client" + Self.cacheRemark(for: route)
       }
     }
     if let ownWarning { return ownWarning }
@@ -39,7 +40,7 @@ extension HubError {
   }
 
   private static func cacheRemark(for route: HubRoute) -> String {
-    route.isDownload ? "; a client that has the model in its cache may go on with an old version" : ""
+    route.isDownload ? "; a client that has cached the model may keep using an old version" : ""
   }
 }
 

@@ -29,7 +29,9 @@ package struct HubError: Error, Equatable {
     let (id, noun) = (HubName.id(of: name), HubName.noun(for: name))
     let hint =
       id.contains("/")
-      ? "" : "; a \(noun) that was uploaded so is OWNER/\(id), after the first word of its token's name"
+      ? ""
+      : "; a \(noun) that was uploaded without an owner is named OWNER/\(id), where "
+        + "OWNER is the first word of the name of the uploader's token"
     return Self(404, "the registry has no \(noun) \(id)\(hint)", code: "RepoNotFound")
   }
 

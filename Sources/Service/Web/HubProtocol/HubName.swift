@@ -53,14 +53,17 @@ package enum HubName {
   package static func check(new name: String) throws(HubError) {
     guard !isValid(name) || owner(of: name).map(takenOwners.contains) != false else { return }
     throw .bad(
-      "a \(noun(for: name)) is called OWNER/NAME, each with 1 to 96 letters, digits and single - _ . between them; "
-        + "the owner is none of " + takenOwners.sorted().joined(separator: ", "))
+      "the name of a \(noun(for: name)) must be OWNER/NAME, each part with 1 to 96 characters: letters "
+        + "and digits, with a single - _ or . between them; these owners are reserved: "
+        + takenOwners.sorted().joined(separator: ", "))
   }
 
   /// - Parameter type: that of a request's body.
   package static func name(of id: String, type: String?) throws(HubError) -> String {
-    guard [nil, "model", "dataset"].contains(type) else { throw .bad("this server has models and data sets alone") }
-    guard !isDataSet(id) else { throw .bad("\(id) is not an id: name the data set \(self.id(of: id)), with its type") }
+    guard [nil, "model", "dataset"].contains(type) else { throw .bad("this server supports only models and data sets") }
+    guard !isDataSet(id) else {
+      throw .bad("\(id) is not a valid id; for this data set, use the id \(self.id(of: id)) with the type dataset")
+    }
     return name(of: id, isDataSet: type == "dataset")
   }
 }

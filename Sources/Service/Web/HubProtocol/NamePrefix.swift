@@ -9,11 +9,11 @@ package enum NamePrefix {
   package static func warning(of prefix: String, names: [String]) -> String? {
     guard !names.contains(where: { $0.utf8.starts(with: prefix.utf8) }) else { return nil }
     let start = "the prefix \(prefix) matches no model or data set; write "
-    if prefix.contains(where: "{[(".contains) { return start + "each beginning by itself, without brackets" }
+    if prefix.contains(where: "{[(".contains) { return start + "each prefix separately, without brackets" }
     let rights = prefix.split(whereSeparator: ",;|".contains).map { spelling(of: String($0), names) }
     guard rights.count != 1 || !rights[0].isExactly(prefix) else { return nil }
     return start + (rights.isEmpty ? "OWNER/" : rights.joined(separator: " and "))
-      + (rights.count > 1 ? ", each by itself" : "")
+      + (rights.count > 1 ? ", as separate prefixes" : "")
       + (rights.contains { $0.contains("/datasets/") } ? ", since a data set is stored as OWNER/datasets/NAME" : "")
   }
 

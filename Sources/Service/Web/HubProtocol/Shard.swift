@@ -34,7 +34,7 @@ package struct Shard {
   package init(_ bytes: [UInt8]) throws(HubError) {
     var rest = bytes[...]
     func record() throws(HubError) -> [UInt8] {
-      guard rest.count >= 48 else { throw .bad("the shard ends among its files, or they take more than 16 MiB") }
+      guard rest.count >= 48 else { throw .bad("the list of files in the Xet shard is truncated, or exceeds 16 MiB") }
       defer { rest = rest.dropFirst(48) }
       return Array(rest.prefix(48))
     }
@@ -44,7 +44,7 @@ package struct Shard {
     func hash(_ record: [UInt8]) -> Fixed32 { Fixed32((0..<32).map { record[$0 ^ 7] }) ?? Fixed32() }
     let first = try record()
     guard first.starts(with: "HFRepoMetaData".utf8), number(first, 32) == 2 else {
-      throw .bad("this is not a shard of version 2")
+      throw .bad("the body is not a Xet shard of version 2")
     }
     while case let head = try record(), head[..<32].contains(where: { $0 != 0xff }) {
       let (flags, count) = (number(head, 32), number(head, 36))
@@ -52,7 +52,7 @@ package struct Shard {
       for _ in 0..<count {
         let range = try record()
         let (start, end) = (Int(number(range, 40)), Int(number(range, 44)))
-        guard start < end else { throw .bad("the shard has a range without chunks") }
+        guard start < end else { throw .bad("the Xet shard contains an empty range of chunks") }
         file.pieces.append(Piece(xorb: hash(range), byteCount: number(range, 36), chunks: start..<end))
       }
       if flags & 1 << 31 != 0 { for _ in 0..<count { _ = try record() } }

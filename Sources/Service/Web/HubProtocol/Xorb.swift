@@ -30,22 +30,26 @@ package struct Xorb: Sendable {
   /// Notes the chunks that begin in the next bytes.
   package mutating func read(_ bytes: UnsafeRawBufferPointer) throws(HubError) {
     defer { position += bytes.count }
-    guard position + bytes.count <= Self.maximumByteCount else { throw .tooLarge("a xorb has at most 65 MiB") }
+    guard position + bytes.count <= Self.maximumByteCount else {
+      throw .tooLarge("the xorb (a bundle of Xet chunks) exceeds the limit of 65 MiB")
+    }
     while next + head.count < position + bytes.count {
       head += bytes[(next + head.count - position)...].prefix(8 - head.count)
       guard head.count == 8 else { return }
       let sizes = [head[1...3], head[5...7]].map { $0.reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) } }
       guard head[0] == 0, head[4] <= 2, sizes.allSatisfy({ (1...Self.maximumChunkByteCount).contains(Int($0)) }),
         head[4] > 0 || sizes[0] == sizes[1]
-      else { throw .bad("chunk \(chunks.count) of the xorb has an unknown head, or more than 256 KiB") }
-      guard chunks.count < Self.maximumChunkCount else { throw .tooLarge("a xorb has at most 16,384 chunks") }
+      else { throw .bad("chunk \(chunks.count) of the Xet upload has an invalid header, or exceeds 256 KiB") }
+      guard chunks.count < Self.maximumChunkCount else {
+        throw .tooLarge("the xorb (a bundle of Xet chunks) exceeds the limit of 16,384 chunks")
+      }
       chunks.append(Chunk(offset: UInt32(next + 8), storedByteCount: sizes[0], byteCount: sizes[1], kind: head[4]))
       (head, next) = ([], next + 8 + Int(sizes[0]))
     }
   }
 
   package func checkEnd() throws(HubError) {
-    guard position == next else { throw .bad("the xorb ends within a chunk") }
+    guard position == next else { throw .bad("the Xet upload is truncated: its xorb ends in the middle of a chunk") }
   }
 }
 
@@ -65,7 +69,7 @@ package final class ChunkDecoder {
     var (bytes, written, read) = ([UInt8](repeating: 0, count: size), size, stored.count)
     LZ4F_resetDecompressionContext(context)
     guard LZ4F_decompress(context, &bytes, &written, stored, &read, nil) == 0, written == size, read == stored.count
-    else { throw .bad("a chunk is not one LZ4 frame of the size that it names") }
+    else { throw .bad("a chunk of the Xet upload is not a single LZ4 frame of the declared size") }
     guard chunk.kind == 2 else { return bytes }
     return [UInt8](unsafeUninitializedCapacity: size) { result, count in
       bytes.withUnsafeBufferPointer { grouped in

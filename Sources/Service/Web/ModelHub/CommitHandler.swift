@@ -44,12 +44,13 @@ struct CommitHandler {
         if let obstacle = snapshot?.list.files.lazy.compactMap(ContentCheck.obstacle(toChecking:)).first,
           case .unsupported(let reason) = obstacle
         {
-          throw HubError(501, "\(source) cannot be copied whole: \(reason)")
+          throw HubError(501, "cannot copy all files of \(source): \(reason)")
         }
         if let file = snapshot?.unstorableFiles.first {
-          throw HubError.bad("\(source) cannot be copied whole: no version can have a file at the path \(file.path)")
+          throw HubError.bad("cannot copy all files of \(source): the path \(file.path) is not allowed in a version")
         }
-        throw HubError.bad("only a part of \(source) was fetched; `hc-drive mirror` fetches the rest")
+        throw HubError.bad(
+          "cannot copy \(source), because only some of its files are mirrored; `hc-drive mirror` fetches the rest")
       }
       return (
         "Copy \(source)@\(listing.id.short)", Plan(listing.version.files.filter { $0 != list }, [:], listing.version)
@@ -60,15 +61,17 @@ struct CommitHandler {
   private func create(_ name: String, _ body: JSON, _ first: () throws -> (message: String, Plan)) throws {
     let visibility = body["visibility"]?.string ?? (body["private"] == true ? "private" : "public")
     guard visibility == "public" || visibility == "private" && request.isPrivate else {
-      throw HubError.bad("a model is private only if its registry is, which `registry-admin privacy private` makes it")
+      throw HubError.bad(
+        "a model can be private only if the whole registry is private; "
+          + "`registry-admin privacy private` makes the registry private")
     }
     guard body["private"] != true || visibility == "private" else {
-      throw HubError.bad("private contradicts visibility")
+      throw HubError.bad("the parameters private and visibility contradict each other")
     }
     if visibility == "private" {
       request.warn(meaningOfPrivate(for: name))
     } else if request.isPrivate, body["visibility"] == "public" {
-      request.warn("all models of this registry are private")
+      request.warn("the model will not be public, because all models of this registry are private")
     }
     struct Exists: Error { let name: String }
     func checkFree(_ registry: SignedRegistry) throws {
@@ -96,7 +99,7 @@ struct CommitHandler {
         "id": Summaries.number(of: name),
       ])
     } catch let exists as Exists {
-      let error = HubError(409, "there already is a \(HubName.noun(for: name)) \(HubName.id(of: exists.name))")
+      let error = HubError(409, "the \(HubName.noun(for: name)) \(HubName.id(of: exists.name)) already exists")
       request.transfer.answer(error.response(address: request.address(HubName.path(of: exists.name))))
     }
   }
@@ -105,12 +108,12 @@ struct CommitHandler {
   private func meaningOfPrivate(for name: String) -> String {
     guard request.permits().hasLimitedTokens else {
       return
-        "private means the whole registry: every member, and everyone with a token or key for it, can read every model, "
-        + "since a prefix limits only writes"
+        "privacy applies to the registry as a whole: every member, and everyone with a token or key for "
+        + "the registry, can read every model, because a prefix limits only writes"
     }
     return
-      "private means hidden from strangers, and from tokens that are limited to other prefixes: every member, every "
-      + "key, every token without a limit, and every token with a prefix of \(name) can read it"
+      "a private model is hidden only from strangers and from tokens that are limited to other prefixes: every "
+      + "member, every key, every unlimited token, and every token whose prefix matches \(name) can read it"
   }
 
   // `delete` and `move` do not follow renames: a cleanup script would hit a model that was moved out of its way.
@@ -134,7 +137,7 @@ struct CommitHandler {
       if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false, among: request.maySee),
         other == newName || other != name
       {
-        throw HubError(409, "there already is a model \(other)")
+        throw HubError(409, "the model \(other) already exists")
       }
       return .renameModel(name: name, newName: newName)
     }
@@ -148,12 +151,12 @@ struct CommitHandler {
     of branch: String, _ name: String, _ registry: SignedRegistry, for request: HubRequest
   ) throws -> VersionID {
     guard !request.isSet("create_pr") else {
-      throw HubError.bad("this server has no pull requests: commit to a branch")
+      throw HubError.bad("this server does not support pull requests; commit to a branch instead")
     }
     try Publication.check(name, isMirror: false, in: registry.notes)
     let id = try registry.resolve(name, branch)
     guard try registry.notes.ref(name, branch)?.isTag == false else {
-      throw HubError.bad("\(branch) is not a branch, and only branches take commits")
+      throw HubError.bad("cannot commit to \(branch), because it is not a branch")
     }
     return id
   }
@@ -177,7 +180,7 @@ struct CommitHandler {
     let id = try publish(name, on: branch, message: commit.message) { parent, registry in
       let head = try Self.head(of: branch, name, registry, for: request)
       guard let parent, "\(head)".hasPrefix(commit.parent ?? "") else {
-        throw HubError(412, "another commit came first: \(branch) is at \(head)")
+        throw HubError(412, "another commit was made first: the branch \(branch) is now at \(head)")
       }
       var sources = sent
       let unsent = commit.hashes.subtracting(sent.keys)
@@ -209,7 +212,7 @@ struct CommitHandler {
   /// which deployments may have pinned.
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
-      request.warn("the newest commit stays, with its own message")
+      request.warn("the given message is ignored: squashing keeps the newest commit with its own message")
     }
     let access = try readerPool.access(for: request.caller)
     let registry = try access.read()
@@ -221,7 +224,7 @@ struct CommitHandler {
     let named = Set(refs.map(\.id))
     let unnamed = try line.all(from: head, isCertain: true, registry).filter { !named.contains($0) }
     if unnamed.contains(where: shared.contains) {
-      request.warn("the versions that another branch has, too, stay; `hc-drive prune` deletes them")
+      request.warn("versions that also belong to another branch were kept; `hc-drive prune` deletes them")
     }
     _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed())
     request.answer([:])

@@ -42,7 +42,8 @@ struct DownloadHandler {
     case .mirrored(let commit):
       let file = try commit.file(path)
       guard !HubSnapshot.escapesOnWindows(path) else {
-        throw HubError(403, "\(path) is not served, since that path leaves its folder on Windows")
+        throw HubError(
+          403, "the file \(path) is not served, because on Windows its path would point outside the download folder")
       }
       if case .unsupported(let text)? = ContentCheck.obstacle(toChecking: file) {
         throw HubError(501, text)
@@ -64,7 +65,9 @@ struct DownloadHandler {
 
   private func smallFile(_ path: String, in revision: Revision) throws -> [UInt8] {
     var (file, bytes) = (try find(path, in: revision), [UInt8]())
-    guard file.byteCount <= Self.cardByteCount else { throw HubError.tooLarge("\(path) has more than 1 MiB") }
+    guard file.byteCount <= Self.cardByteCount else {
+      throw HubError.tooLarge("the file \(path) exceeds the limit of 1 MiB")
+    }
     if file.byteCount > 0 { try file.read(0..<file.byteCount) { bytes += $0 } }
     return bytes
   }
@@ -80,7 +83,8 @@ struct DownloadHandler {
     guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {
       throw HubError(
         412,
-        "\(path) may have changed at \(revision) since its beginning was fetched; begin again with \(address(of: file, name))"
+        "cannot resume the download: \(path) may have changed at \(revision) since the "
+          + "download began; start again from \(address(of: file, name))"
       )
     }
     // `Location` pins the version, so clients download and resume the same bytes even if the branch moves.

@@ -136,7 +136,8 @@ package final class Hub: Sendable {
     // A browser's CORS preflight request.
     if request.head.method == "OPTIONS" {
       guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
-        throw HubError(403, "pages may only read, and only those that `rpc-serve --http-origin` names")
+        throw HubError(
+          403, "cross-origin requests may only read, and only from the origins given to `rpc-serve --http-origin`")
       }
       return request.transfer.answer(HTTPResponse(.noContent))
     }
@@ -172,7 +173,9 @@ package final class Hub: Sendable {
       throw HubError.unsupported("the parameter \(other.name)")
     }
     if route.writes, request.head.method != "GET", request.head.fields["Idempotency-Key"] != nil {
-      throw HubError.bad("the hub takes no Idempotency-Key; a commit that names its parentCommit counts once")
+      throw HubError.bad(
+        "the hub API does not support Idempotency-Key; set parentCommit so "
+          + "that a repeated commit is applied only once")
     }
     if route.needsFreshState { try readerPool.catchUp(for: request) }
     let (changes, uploadHandler) = (
@@ -217,7 +220,9 @@ package final class Hub: Sendable {
       // Drain the body: Xet clients probe newer paths first, and then reuse the connection.
       _ = try? request.body()
       throw HubError(
-        404, "this server has no \(request.head.method) \(request.target.path); it serves models and data sets")
+        404,
+        "this server does not support \(request.head.method) "
+          + "\(request.target.path); it serves only models and data sets")
     }
   }
 
@@ -248,7 +253,7 @@ package final class Hub: Sendable {
     case .manifest(let choice): try download.manifest(name, choice)
     case .blob(let digest): try download.blob(name, digest)
     // With any other answer, transformers may post the model's name and a token to a public service.
-    case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
+    case .discussions: throw HubError(403, "this server does not support discussions or pull requests")
     case .page(let revision, let isCommit):
       let tab =
         revision.map { "&model.version=\(RequestTarget.encode($0))&model.tab=\(isCommit ? "commit" : "files")" } ?? ""
@@ -267,7 +272,8 @@ package final class Hub: Sendable {
     case .xetDownload:
       throw HubError(
         404,
-        "no download uses Xet here, though the client has that from another hub in its cache: set HF_HUB_DISABLE_XET=1")
+        "this server does not support downloads by Xet, but the client has cached Xet "
+          + "information from another hub; set HF_HUB_DISABLE_XET=1")
     case .commit(let branch): try changes.commit(name, branch)
     case .makeTag(let revision): try refs.makeTag(name, revision)
     case .makeBranch(let branch):
@@ -285,7 +291,7 @@ package final class Hub: Sendable {
   private func forXet(_ body: () throws -> Void) throws {
     do { try body() } catch let error as HubError {
       let text = error.text + (error.status == 507 ? "; " + UploadHandler.xetSpace : "")
-      readerPool.settings.warn("an upload is refused: \(text)")
+      readerPool.settings.warn("refused an upload: \(text)")
       throw HubError.bad(text)
     }
   }

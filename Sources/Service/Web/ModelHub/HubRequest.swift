@@ -45,7 +45,7 @@ struct HubRequest {
 
   func limit(_ most: Int) throws -> Int {
     guard let text = self["limit"] else { return most }
-    guard let limit = Int(text), limit > 0 else { throw HubError.bad("limit is a number from 1 on") }
+    guard let limit = Int(text), limit > 0 else { throw HubError.bad("the parameter limit must be a positive integer") }
     return min(limit, most)
   }
 
@@ -57,7 +57,7 @@ struct HubRequest {
     var body: [UInt8] = []
     try transfer.read { bytes in
       guard body.count + bytes.count <= Self.bodyByteCount else {
-        throw HubError.tooLarge("this body has at most 1 MiB")
+        throw HubError.tooLarge("the request body exceeds the limit of 1 MiB")
       }
       body += bytes
     }
@@ -83,7 +83,7 @@ struct HubRequest {
         case "target": ("an object", value.object != nil)
         default: ("text", value.string != nil)
         }
-      guard fits else { throw HubError.bad("\(name) is \(kind)") }
+      guard fits else { throw HubError.bad("the parameter \(name) must be \(kind)") }
     }
     return json
   }

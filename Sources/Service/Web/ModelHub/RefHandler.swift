@@ -17,13 +17,15 @@ struct RefHandler {
   func makeTag(_ name: String, _ revision: String) throws {
     let body = try request.json(taking: ["tag", "message"])
     // Warn instead of refusing, since scripts that send a tag message have always worked.
-    if body["message"]?.string?.isEmpty == false { request.warn("this server keeps no message with a tag") }
+    if body["message"]?.string?.isEmpty == false {
+      request.warn("the tag's message is ignored, because this server does not store messages with tags")
+    }
     let tag = body["tag"]?.string ?? ""
     try Self.check(ref: tag)
     try readerPool.change(tag, for: request) { registry in
       let id = try registry.resolve(name, revision)
       _ = try Self.replaced(tag, name, registry, mayExist: false)
-      guard tag != ModelOperation.main else { throw HubError.bad("main stays a branch") }
+      guard tag != ModelOperation.main else { throw HubError.bad("main is a branch, and cannot be a tag") }
       return .moveRefs(name: name, [ModelOperation.Move(tag, isTag: true, from: nil, to: id)])
     }
     request.answer([:])
@@ -36,7 +38,7 @@ struct RefHandler {
     let body = try request.json(taking: ["startingPoint", "emptyBranch", "overwrite", "parentCommit"])
     let (start, expected) = (body["startingPoint"]?.string, try Self.parentCommit(in: body))
     guard start == nil || body["emptyBranch"] != true else {
-      throw HubError.bad("an empty branch has no starting point")
+      throw HubError.bad("a starting point cannot be given together with emptyBranch")
     }
     try Self.check(ref: branch)
     func replaced(_ registry: SignedRegistry) throws -> VersionID? {
@@ -86,7 +88,7 @@ struct RefHandler {
       guard let present = try registry.notes.ref(name, ref), present.isTag == isTag else {
         throw HubError.noRevision("\(name) has no \(isTag ? "tag" : "branch") \(ref)")
       }
-      guard ref != ModelOperation.main else { throw HubError.bad("main stays a branch") }
+      guard ref != ModelOperation.main else { throw HubError.bad("the branch main cannot be deleted") }
       return .moveRefs(name: name, [ModelOperation.Move(ref, from: present.id, to: nil)])
     }
     request.answer([:])
@@ -123,11 +125,14 @@ struct RefHandler {
       throw HubError.noRevision("\(name) has no branch \(branch)")
     }
     guard let former = try registry.notes.formerVersion(ofBranch: branch, of: name, cut: cut) else {
-      throw HubError(409, "this node knows no earlier version of \(branch); promote the version that you want instead")
+      throw HubError(
+        409,
+        "this node does not know which version the branch \(branch) pointed to "
+          + "before; promote the version that you want instead")
     }
     guard try registry.notes.standing(name, former)?.isFinished == true else {
       let fate = registry.findInTrash(name, "\(former)") == nil ? "was deleted" : "is in the trash"
-      throw HubError(409, "\(branch) was at \(former.short) before, but that version \(fate)")
+      throw HubError(409, "the branch \(branch) pointed to \(former.short) before, but that version \(fate)")
     }
     return (present.id, former)
   }
@@ -141,7 +146,7 @@ struct RefHandler {
     _ ref: String, _ name: String, _ registry: SignedRegistry, mayExist: Bool
   ) throws -> VersionID? {
     guard let present = try registry.notes.ref(name, ref) else { return nil }
-    guard mayExist, !present.isTag else { throw HubError(409, "\(name) has \(ref) already") }
+    guard mayExist, !present.isTag else { throw HubError(409, "\(name) already has a branch or tag named \(ref)") }
     return present.id
   }
 
@@ -149,13 +154,14 @@ struct RefHandler {
   private static func parentCommit(in body: JSON) throws -> String? {
     guard let text = body["parentCommit"]?.string else { return nil }
     guard (5...40).contains(text.utf8.count), text.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
-      throw HubError.bad("parentCommit has 5 to 40 digits of an id")
+      throw HubError.bad("parentCommit must be a commit id of 5 to 40 hex digits")
     }
     return text.lowercased()
   }
 
   private static func check(_ branch: String, at present: VersionID?, expecting expected: String?) throws {
     guard let expected, present?.description.hasPrefix(expected) != true else { return }
-    throw HubError(412, "another change came first: \(branch) is \(present.map { "at \($0)" } ?? "deleted")")
+    throw HubError(
+      412, "another change was made first: the branch \(branch) is now \(present.map { "at \($0)" } ?? "deleted")")
   }
 }

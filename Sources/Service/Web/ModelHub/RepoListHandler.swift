@@ -27,7 +27,7 @@ struct RepoListHandler {
   func information(_ name: String, _ revision: Revision) throws {
     let (members, isWhole) = try summaries.whole(name, revision, mayFetch: true)
     if !isWhole {
-      request.warn("the card of \(HubName.id(of: name)) cannot be read at this node, so its task and tags are missing")
+      request.warn("this node cannot read the model card of \(HubName.id(of: name)), so its task and tags are missing")
     }
     var answer = try completed(members, files: revision.list)
     if case .mirrored(let commit) = revision, let paths = commit.listDownload?.information.paths,
@@ -89,7 +89,7 @@ struct RepoListHandler {
   private func summarize(_ items: [Item]) -> [(item: Item, members: JSONObject)] {
     let found = items.map { ($0, try? summaries.short($0.name, $0.id)) }
     if case let count = found.count(where: { $0.1?.isWhole != true }), count > 0 {
-      request.warn("this node cannot read \(counted(count, "card")), so some tags or models are missing")
+      request.warn("this node cannot read \(counted(count, "model card")), so some tags or models are missing")
     }
     return found.compactMap { item, summary in summary.map { (item, $0.members) } }
   }
@@ -111,7 +111,7 @@ struct RepoListHandler {
       throw HubError.unsupported("sort=\(key ?? ""), only lastModified and createdAt")
     }
     guard request["direction"] == nil || key != nil && ["1", "-1"].contains(request["direction"]) else {
-      throw HubError.bad("direction is 1 or -1, and needs sort")
+      throw HubError.bad("the parameter direction must be 1 or -1, and requires the parameter sort")
     }
     let scan = try items(
       after: key == nil ? request["cursor"] : nil, scanning: key == nil ? Self.scanCount : .max,
@@ -155,7 +155,7 @@ struct RepoListHandler {
 
   func summariesByName() throws {
     let names = request.all("name").filter { !TrashItem.isPlace($0) && request.maySee($0) }
-    guard names.count <= 100 else { throw HubError.tooLarge("a request names at most 100 entries") }
+    guard names.count <= 100 else { throw HubError.tooLarge("a request may ask for at most 100 entries") }
     let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item(named: $0, registry.notes) }
     }
     let rows = try summarize(items).map { item, members in
@@ -201,7 +201,9 @@ struct RepoListHandler {
 
   func trash() throws {
     let (name, revision) = (request.all("name").first, request.all("revision").first)
-    guard name != nil || revision == nil else { throw HubError.bad("revision needs name") }
+    guard name != nil || revision == nil else {
+      throw HubError.bad("the parameter revision requires the parameter name")
+    }
     let (deletions, details, length) = try readerPool.read(nil) { registry in
       // A hidden name is not looked up, since it may be the former name of a model that the caller may see.
       let all =

@@ -10,7 +10,7 @@ extension StoreReaderPool {
   /// A node's own words can name members, their keys and addresses, and the models of any team.
   func errorForLimitedToken(insteadOf error: any Error) -> HubError? {
     func plain(_ text: String) -> HubError {
-      HubError(problem(error).status, text + "; the operator's `registry-admin status` says more")
+      HubError(problem(error).status, text + "; the operator can get details from `registry-admin status`")
     }
     switch error {
     case ModelFailure.earlierChangeUnsigned: return problem(ModelFailure.earlierChangeUnsigned(waits: []))
@@ -19,7 +19,8 @@ extension StoreReaderPool {
       return problem(ModelFailure.unsigned(change: change, silence: nil, waits: []))
     case ModelFailure.stalled(let name, .copies(let reply, _), _):
       return plain(
-        "\(name) has \(reply.holders.count) of the \(reply.needed) copies that it needs: nothing has changed")
+        "the files of \(name) reached only \(reply.holders.count) of the "
+          + "\(reply.needed) required nodes, so nothing was changed")
     case ModelFailure.stalled(let name, _, let isNew):
       return problem(ModelFailure.stalled(name, .signatures(waits: []), isNew: isNew))
     case is NodeClient.NoAnswer: return plain("the node does not answer")
@@ -27,7 +28,8 @@ extension StoreReaderPool {
       switch refusal.code {
       // These reasons describe only the request.
       case .notAuthorized, .badRequest, .badEntry, .tooLarge, .noSuchEntry, .noDrives: return nil
-      case .tooFewReplicas: return plain("too few members keep files for a version to get its copies")
+      case .tooFewReplicas:
+        return plain("too few members store files, so a version cannot get the required number of replicas")
       case .noMajority: return problem(ModelFailure.unconfirmed(waits: []))
       default: return plain("the node refuses the request with \(refusal.code?.rawValue ?? "an unknown code")")
       }

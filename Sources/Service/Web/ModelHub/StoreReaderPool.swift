@@ -174,7 +174,7 @@ extension HubError {
 
   static func inTrash(_ address: TrashAddress, code: String?) -> HubError {
     let text = "\(address.text) is in the trash; \(address.remedy)"
-    return HubError(404, text, code: code).warning(text + ", and so does the page Trash of the web UI")
+    return HubError(404, text, code: code).warning(text + "; you can also use the Trash page of the web UI")
   }
 }
 

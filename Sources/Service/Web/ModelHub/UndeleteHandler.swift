@@ -24,11 +24,11 @@ struct UndeleteHandler {
       $0.names.allSatisfy(request.maySee)
     }
     guard !visible.isEmpty else {
-      throw HubError(404, "the trash has nothing of \(name)\(revision.map { "@\($0)" } ?? "")")
+      throw HubError(404, "the trash contains no version of \(name)\(revision.map { "@\($0)" } ?? "")")
     }
     let deletions = visible.filter { $0.names.allSatisfy(request.mayWrite) }
     guard !deletions.isEmpty else {
-      throw HubError(403, "the model of these versions now has a name that this token may not write")
+      throw HubError(403, "the model of the deleted versions was renamed, and this token may not write to the new name")
     }
     let undeletion = try plan(deletions, as: newName, signed)
     try request.transfer.checkWaiting()
@@ -36,11 +36,14 @@ struct UndeleteHandler {
     guard restored.count == undeletion.deletions.count else {
       throw HubError(
         409,
-        "not all is back: \(undeletion.target) has other branches or tags of the same names by now, or has just changed"
+        "not everything was restored: the model \(undeletion.target) now has other branches "
+          + "or tags with the same names, or was changed at the same time"
       )
     }
     if try access.read().hasTagsAgainstRule(undeletion.target) {
-      request.warn("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
+      request.warn(
+        "restored versions that the retention rule would delete again are now "
+          + "protected by a tag \(RetentionRule.tagPrefix)ID")
     }
     let ids = try restored.flatMap { try signed.notes.standings(of: $0.item.place) }.map { JSON.string("\($0.id)") }
     request.answer([
@@ -71,11 +74,14 @@ struct UndeleteHandler {
       let text =
         switch obstacle {
         case .unclearOrigin(let name):
-          "these versions may be of an earlier model with the name \(name); toRepo names the model that gets them"
-        case .nameTaken(let name): "there is another model \(name) by now; toRepo names a free name instead"
+          "the deleted versions may belong to an earlier model that was also named "
+            + "\(name); toRepo names the model to restore them into"
+        case .nameTaken(let name):
+          "another model named \(name) now exists; toRepo names a different name for the restored model"
         case .noModel(let name, nil):
-          "these are single versions, and there is no model \(name); toRepo must name a model that exists"
-        case .noModel(_, let model?): "these are single versions; bring back their model \(model.text) first"
+          "the versions were deleted individually, and there is no model \(name) to "
+            + "restore them into; toRepo must name a model that exists"
+        case .noModel(_, let model?): "the versions were deleted individually; restore their model \(model.text) first"
         }
       throw HubError(409, text)
     }
@@ -87,7 +93,8 @@ struct UndeleteHandler {
     if isNew { try HubName.check(new: target) }
     // Clients ignore the case of names, so they could not tell the two models apart.
     if let other = try signed.notes.name(like: target, among: request.maySee), try signed.has(other), other != target {
-      throw HubError(409, "there is another model \(other) by now; toRepo names a free name instead")
+      throw HubError(
+        409, "another model named \(other) now exists; toRepo names a different name for the restored model")
     }
   }
 }

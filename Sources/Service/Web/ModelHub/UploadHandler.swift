@@ -11,7 +11,7 @@ import SystemPackage
 
 /// Takes the large files of a commit, by LFS or by Xet. Nothing here changes the registry.
 struct UploadHandler {
-  static let xetSpace = "until its commit, an upload by Xet takes twice its size"
+  static let xetSpace = "an upload by Xet needs twice its size on disk until it is committed"
 
   private let request: HubRequest
   private let readerPool: StoreReaderPool
@@ -91,7 +91,7 @@ struct UploadHandler {
   func offer(_ name: String) throws {
     let body = try request.json()
     guard body["operation"] == "upload" else {
-      throw HubError.bad("LFS takes uploads alone; files are at /NAME/resolve")
+      throw HubError.bad("this server supports LFS only for uploads; download files from /NAME/resolve")
     }
     let objects = try (body["objects"]?.array ?? []).map {
       (hash: try Fixed32(sha256: $0["oid"]?.string), size: $0["size"]?.unsigned ?? 0)
@@ -130,7 +130,7 @@ struct UploadHandler {
   func largeFile(_ hash: String) throws {
     let declared = request.transfer.byteCount.map { UInt64($0) }
     guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
-      throw HubError.bad("the body does not have the size that was named")
+      throw HubError.bad("the size of the request body is missing, or differs from the declared size")
     }
     try uploads.receive(size, expected: Fixed32(sha256: hash), from: request.sender, request.transfer.read)
     request.answer([:])
@@ -153,7 +153,9 @@ struct UploadHandler {
   func xorb(_ name: String, of session: String) throws {
     let name = try Uploads.Name.xorb(session: Fixed32(sha256: session), Fixed32(sha256: name), request.sender)
     let size = request.transfer.byteCount.map { UInt64($0) } ?? Xorb.maximumByteCount
-    guard size <= Xorb.maximumByteCount else { throw HubError.tooLarge("a xorb has at most 65 MiB") }
+    guard size <= Xorb.maximumByteCount else {
+      throw HubError.tooLarge("the xorb (a bundle of Xet chunks) exceeds the limit of 65 MiB")
+    }
     var xorb = Xorb()
     let file = try uploads.write(size) { write in
       try request.transfer.read { bytes in
@@ -181,7 +183,9 @@ struct UploadHandler {
           guard let xorb = uploads[.xorb(session: session, piece.xorb, sender)],
             piece.chunks.upperBound <= xorb.chunks.count
           else {
-            throw HubError.bad("the shard names chunks that have not arrived here, or too long ago: upload again")
+            throw HubError.bad(
+              "the Xet shard refers to chunks that were not uploaded to this "
+                + "node, or whose upload has expired; upload again")
           }
           try request.transfer.checkWaiting()
           let input = try xorb.file.open()

@@ -203,7 +203,7 @@ final class Uploads: Sendable {
       try out.closeAfter {
         try fill { [self] bytes in
           guard written + UInt64(bytes.count) <= byteCount else {
-            throw HubError.bad("there are more than \(byteCount) bytes")
+            throw HubError.bad("the upload is longer than the expected \(byteCount) bytes")
           }
           try out.writeAll(bytes)
           written += UInt64(bytes.count)
@@ -268,8 +268,9 @@ final class Uploads: Sendable {
   private func text(of obstacle: Obstacle, _ byteCount: UInt64) -> String {
     switch obstacle {
     case .limit(let used):
-      "there is no room for \(sizeText(byteCount)): unfinished uploads may take \(sizeText(limit)) in \(Self.itemCount) files, "
-        + "and have \(sizeText(used)); `rpc-serve --http-uploads` sets the size"
+      "no room for an upload of \(sizeText(byteCount)): unfinished uploads are limited "
+        + "to \(sizeText(limit)) and \(Self.itemCount) files, and already use "
+        + "\(sizeText(used)); `rpc-serve --http-uploads` sets the size limit"
     case .disk: "the node's disk has no room for \(sizeText(byteCount)): its store has \(space().text)"
     }
   }
@@ -312,9 +313,11 @@ final class Uploads: Sendable {
       try hasher?.drain()
     }
     let hash = digest.finalize()
-    guard count == byteCount else { throw HubError.bad("the file has \(count) bytes, and not \(byteCount)") }
+    guard count == byteCount else {
+      throw HubError.bad("the file has \(count) bytes instead of the expected \(byteCount)")
+    }
     guard hash == expected ?? hash else {
-      throw mismatch ?? HubError.bad("the file has the SHA-256 \(hash), and not the one that was named")
+      throw mismatch ?? HubError.bad("the file's SHA-256 is \(hash), which does not match the declared hash")
     }
     add(Item(file: file, byteCount: byteCount, leaves: leaves), as: .content(hash, sender))
     return hash

@@ -131,7 +131,7 @@ final class VersionFiles {
       }
       if let result { return result }
       guard mayFetch, TransportLoop.now < deadlines[missing] ?? .max else {
-        throw HubError(503, "this node has no intact replica of \(file.path), and none of its peers gives one")
+        throw HubError(503, "this node has no intact copy of \(file.path), and cannot get a copy from any of its peers")
       }
       // Poll, since no event signals that the bytes of a partial file have reached the disk.
       if deadlines[missing] != nil { usleep(20_000) }

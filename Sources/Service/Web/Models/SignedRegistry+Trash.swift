@@ -16,8 +16,8 @@ package struct TrashAddress: Sendable {
 
   package var remedy: String {
     let option = newName.map { " --as " + SafeText.word($0) } ?? ""
-    return "`hc-drive undelete\(option) \(SafeText.word(text))` brings it back"
-      + (newName == Self.freeName ? " under a free name" : "")
+    return "`hc-drive undelete\(option) \(SafeText.word(text))` restores it"
+      + (newName == Self.freeName ? " under an unused name" : "")
   }
 }
 

@@ -243,6 +243,6 @@ package struct SignedRegistry {
   }
 
   package static func pinning(_ name: String) -> String {
-    "`hc-drive pin \(SafeText.word(name))` makes a version of its drive"
+    "`hc-drive pin \(SafeText.word(name))` publishes the entry's drive as a version"
   }
 }

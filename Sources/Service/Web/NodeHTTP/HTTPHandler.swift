@@ -122,7 +122,7 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     case .askPeers(let answer): host.askPeers { [self] in perform(.answer(answer($0)), exchange) }
     case .follow(let feed):
       if !feeds.add(feed, exchange) {
-        exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients follow the changes"))
+        exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients are following the change feed"))
       }
     }
   }

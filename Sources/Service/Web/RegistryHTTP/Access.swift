@@ -188,7 +188,8 @@ public struct Access: Sendable {
     if checksHost, !request.isEncrypted, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
       throw unauthorized(
-        lapse(of: request) ?? "this needs a token with the permission \(name): Authorization: Bearer TOKEN")
+        lapse(of: request)
+          ?? "this request requires a token with the permission \(name); send the header Authorization: Bearer TOKEN")
     }
     return nil
   }
@@ -206,7 +207,7 @@ public struct Access: Sendable {
         return caller
       case "basic" where words.count == 2: found = found ?? Self.password(words[1]).flatMap { bearer(of: $0) }
       case let scheme where scheme == "bearer" || words.count == 1:
-        throw unauthorized("the field is Authorization: Bearer TOKEN")
+        throw unauthorized("malformed Authorization header: expected Authorization: Bearer TOKEN")
       default: break
       }
     }
@@ -237,12 +238,12 @@ public struct Access: Sendable {
     let names = address.map { "\($0.origin.host), localhost and IP addresses" } ?? "localhost, 127.0.0.1 and [::1]"
     throw Refusal(
       .forbidden, "FOREIGN_HOST",
-      "without a token, this server answers only to \(names), not to \(host)\(Self.remedy)")
+      "without a token, this server accepts only requests addressed to \(names), not to \(host)\(Self.remedy)")
   }
 
-  private static let remedy = "; rpc-serve --http-url names the address of a proxy"
+  private static let remedy = "; set the public address of a proxy with rpc-serve --http-url"
 
-  private static let needsToken = "this needs a token: Authorization: Bearer TOKEN"
+  private static let needsToken = "this request requires a token; send the header Authorization: Bearer TOKEN"
 
   /// Refuses the pages of other origins, except those of an application that send a token themselves. A browser may add
   /// the credentials of `Basic` to the request of any page, as it does with cookies.
@@ -254,13 +255,14 @@ public struct Access: Sendable {
   }
 
   private func checkOrigin(_ request: HTTPRequest) throws(Refusal) {
-    let (host, text) = (request.fields["Host"], "pages of other origins may not use this server")
+    let (host, text) = (request.fields["Host"], "web pages from other origins may not use this server")
     for value in request.fields.values("Origin") {
       guard let origin = Origin(value), origin.isSecure || !request.isEncrypted,
         origin == address?.origin || origin == host.flatMap({ Origin(authority: $0, isSecure: origin.isSecure) })
       else {
         throw Refusal(
-          .forbidden, "FOREIGN_ORIGIN", text + Self.remedy + ", and --http-app-origin that of an application")
+          .forbidden, "FOREIGN_ORIGIN",
+          text + Self.remedy + ", or allow a web application's origin with --http-app-origin")
       }
     }
     guard let site = request.fields["Sec-Fetch-Site"], site != "same-origin", site != "none" else { return }

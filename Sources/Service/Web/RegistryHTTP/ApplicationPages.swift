@@ -40,7 +40,7 @@ package struct ApplicationPages: Sendable {
     case .schema, .openAPI, .list, .record, .history, .call, .outcome, .changes: return
     case .page, .drive, .status, .conflicts, .peers, .health, .ready, .metrics, .graph:
       throw Refusal(
-        .forbidden, "FOREIGN_ORIGIN", "the pages of an application may use only records, calls and /changes")
+        .forbidden, "FOREIGN_ORIGIN", "web pages from an --http-app-origin may use only records, calls and /changes")
     }
   }
 }

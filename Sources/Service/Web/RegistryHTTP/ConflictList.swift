@@ -21,8 +21,12 @@ struct ConflictList {
     selection = ConflictSelection(kind: kind, since: since, isOpen: try query.flag("open"))
     wantsRequests = try query.flag("requests")
     limit = try query.limit()
-    if kind == nil, let text = query["kind"] { throw .badRequest("kind is refused or replaced, not \(text)") }
-    if since == nil, let text = query["since"] { throw .badRequest("since is the position of a conflict, not \(text)") }
+    if kind == nil, let text = query["kind"] {
+      throw .badRequest("the parameter kind must be \"refused\" or \"replaced\", not \(text)")
+    }
+    if since == nil, let text = query["since"] {
+      throw .badRequest("the parameter since must be the position of a conflict, not \(text)")
+    }
   }
 
   func step(_ index: ConflictIndex) -> Step {

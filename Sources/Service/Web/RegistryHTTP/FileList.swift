@@ -16,9 +16,9 @@ struct FileList: Sendable {
   private let consistency: Consistency
 
   init(_ text: String, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
-    guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("\(text) is not a key") }
+    guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("\(text) is not a valid drive key") }
     guard let after = try? DrivePath(query["after"] ?? "/", convention: .unix) else {
-      throw .badRequest("after is not a path")
+      throw .badRequest("the parameter after must be a valid path")
     }
     (self.key, self.after, self.consistency) = (key, after, consistency)
     limit = try query.limit()
@@ -29,7 +29,9 @@ struct FileList: Sendable {
   var step: Step { .read("http-files") { try response($0.node, $0.entries(consistency)) } }
 
   private func response(_ node: RegistryNode, _ entries: RegistryView) throws -> HTTPResponse {
-    guard try entries.get(driveKey: key) != nil else { throw Self.refusal("no entry names this drive") }
+    guard try entries.get(driveKey: key) != nil else {
+      throw Self.refusal("no entry of the registry refers to this drive")
+    }
     // Any writer can put the key of a private log into an entry.
     guard try node.store.has(key: key), try Drive.isDrive(node.store.get(key: key, isReadOnly: true), in: node.store)
     else { throw Self.refusal("this node does not have the drive") }

@@ -16,7 +16,9 @@ struct HTTPCallOptions: Sendable {
     }
     var consistency = try query.waits() ? Consistency.settled : .local
     if let name = query.option(Resource.consistency) {
-      guard consistency == .local else { throw .badRequest("wait=signed takes no consistency") }
+      guard consistency == .local else {
+        throw .badRequest("the parameter consistency cannot be combined with wait=signed")
+      }
       do { consistency = try Consistency(named: name) } catch { throw .badRequest("consistency=\(name): \(error)") }
     }
     guard let key = request.fields["Idempotency-Key"]?.filter({ $0 != "\"" }) else {

@@ -23,7 +23,7 @@ enum Health {
 
   /// `/ready?sticky` at a node that no proxy has chosen.
   static let unused = HTTPResponse.json(
-    ["status": "unused", "error": "no proxy has chosen this node by the header X-Sticky", "code": "unused"],
+    ["status": "unused", "error": "no proxy has selected this node with the header X-Sticky", "code": "unused"],
     .unavailable)
 
   private static func response(_ problems: [NodeWait]) -> HTTPResponse {

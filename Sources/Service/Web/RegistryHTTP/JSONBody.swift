@@ -13,7 +13,7 @@ enum JSONBody {
   /// - Parameter isFlat: whether the request is an object with a few members.
   static func parse(_ request: HTTPRequest, isFlat: Bool) throws(Refusal) -> JSON {
     let text = try text(request, isFlat: isFlat)
-    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; it is JSON") }
+    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; expected a JSON body") }
     do { return try JSON(parsingExactly: text) } catch { throw .badRequest("\(error)") }
   }
 
@@ -21,14 +21,18 @@ enum JSONBody {
   static func text(_ request: HTTPRequest, isFlat: Bool = false) throws(Refusal) -> [UInt8] {
     if let coding = request.fields["Content-Encoding"], HTTPFields.compressions.contains(coding.lowercased()) {
       throw Refusal(
-        .unsupportedMedia, "BAD_REQUEST", "this server takes no compressed bodies", ["Accept-Encoding": "identity"])
+        .unsupportedMedia, "BAD_REQUEST", "this server does not accept compressed request bodies",
+        ["Accept-Encoding": "identity"])
     }
-    guard request.fields["Content-Range"] == nil else { throw .badRequest("this server takes no part of a body") }
+    guard request.fields["Content-Range"] == nil else {
+      throw .badRequest("this server does not accept partial request bodies (Content-Range)")
+    }
     // Editors may have put a byte order mark before it.
     let text = request.body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(request.body[3...]) : request.body
     let limit = isFlat ? 100 : 100_000
     guard hasValues(text, upTo: limit) else {
-      throw .badRequest("the body has more than \(limit) values\(isFlat ? "; a request is one object" : "")")
+      throw .badRequest(
+        "the body contains more than \(limit) JSON values\(isFlat ? "; send a single object per request" : "")")
     }
     return text
   }

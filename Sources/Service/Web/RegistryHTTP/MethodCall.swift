@@ -26,7 +26,7 @@ enum MethodCall {
     } else {
       let known = Self.names(in: try definition(), commands: commands)
       throw Refusal(
-        .notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known.joined(separator: ", "))")
+        .notFound, "UNKNOWN_METHOD", "unknown method \(name); the methods are: \(known.joined(separator: ", "))")
     }
   }
 
@@ -65,12 +65,14 @@ enum MethodCall {
     var answer = WriteAnswer(options: options)
     switch self {
     case .command where ![.local, .settled].contains(options.consistency):
-      throw Refusal.badRequest("a command answers this method, so it has no consistency")
+      throw Refusal.badRequest(
+        "this method is handled by an external command, so it does not support the parameter consistency")
     case .command where options.call.countsOnce:
-      throw Refusal.badRequest("a command answers this method, so it takes no Idempotency-Key")
+      throw Refusal.badRequest("this method is handled by an external command, so it does not support Idempotency-Key")
     case .command(let name): return .run(method: name, value: request.body)
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
-      throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
+      throw Refusal.badRequest(
+        "calls do not support If-Match or If-None-Match; use these headers with PUT or DELETE of a record")
     case .typed(let method):
       if method.name == EntryQuery.method, let json = try? JSONBody.parse(request, isFlat: false),
         EntryQuery.isNeeded(method.name, json), try definition().isRegistry
@@ -121,7 +123,7 @@ enum MethodCall {
 
   private func response(_ reply: [UInt8]) throws -> HTTPResponse {
     if case .ofDefinition(.get(let collection)) = self, reply == JSON.null.utf8() {
-      throw Refusal(.notFound, "NO_SUCH_RECORD", "there is no such \(collection.name)")
+      throw Refusal(.notFound, "NO_SUCH_RECORD", "there is no such record in the collection \(collection.name)")
     }
     guard case .typed(let method) = self, let json = try method.json(ofReply: reply) else {
       return reply.isEmpty ? HTTPResponse(.noContent) : .json(reply)

@@ -17,22 +17,23 @@ enum Metrics {
     counts: [(collection: RecordCollection, count: Int)]
   ) -> String {
     var metrics = MetricsText()
-    metrics.add("build_info", "The program.", [([("version", figures.software)], 1)])
+    metrics.add("build_info", "The software version of the node.", [([("version", figures.software)], 1)])
     for (collection, count) in counts where collection.isEntries {
       metrics.add("entries", "Entries in the registry.", count)
     }
     metrics.add(
       "records", "Records in each collection.", counts.map { ([("collection", $0.collection.name)], $0.count) })
     if let view = status.view {
-      metrics.add("view_length_blocks", "Length of the database.", view.length)
-      metrics.add("view_signed_length_blocks", "Length of the part that a majority has signed.", view.signedLength)
+      metrics.add("view_length_blocks", "Length of the database's view.", view.length)
+      metrics.add(
+        "view_signed_length_blocks", "Length of the part of the view that a majority has signed.", view.signedLength)
       metrics.add("view_unsigned_blocks", "Blocks that wait for signatures.", Int(view.length) - Int(view.signedLength))
     }
     metrics.add(
       "time_to_sign_seconds", "How long new parts of the database waited for signatures of a majority.",
       count: figures.signing.count, milliseconds: figures.signing.milliseconds)
     add(status, to: &metrics)
-    metrics.add("connections", "Connections with calls and logs.", figures.connectionCount)
+    metrics.add("connections", "Open connections for RPC calls and log replication.", figures.connectionCount)
     metrics.add(
       "calls_waiting", "Calls that wait for a command, for blocks or for another process.", figures.waitingCallCount)
     let calls = figures.callCounts.sorted { ($0.key.method, $0.key.code) < ($1.key.method, $1.key.code) }
@@ -46,9 +47,13 @@ enum Metrics {
     if let history = figures.space?.history {
       metrics.add(
         "store_history_bytes", "Estimate of what `registry-admin compact --keep-changes 0` frees.", history.blocks)
-      metrics.add("store_history_hashes_bytes", "Estimate of what --drop-hashes frees besides.", history.hashes)
+      metrics.add(
+        "store_history_hashes_bytes", "Estimate of the additional space that compacting with --drop-hashes frees.",
+        history.hashes)
     }
-    metrics.add("trash_bytes", "The most that emptying the trash frees here.", status.live?.copies?.trashByteCount ?? 0)
+    metrics.add(
+      "trash_bytes", "Maximum space that emptying the trash frees on this node.",
+      status.live?.copies?.trashByteCount ?? 0)
     if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
     if let mirrors {
       metrics.add("upstream_hits_total", "Downloads of mirrored files that needed no fetch.", mirrors.hits)
@@ -72,31 +77,35 @@ enum Metrics {
     }
     metrics.add("log_length_blocks", "Known length of each log.", logs.map { ($0.labels, $0.log.knownLength) })
     metrics.add(
-      "log_stored_blocks", "Blocks of each log that are here without a gap, or were given up by a compaction.",
+      "log_stored_blocks",
+      "Blocks of each log that are stored here without a gap, including those dropped by a compaction.",
       logs.map { log in (log.labels, status.storedLength(of: log.log)) })
     metrics.add(
-      "node_up", "Whether each node of the registry was heard of lately.",
+      "node_up", "Whether each node of the registry was heard from recently.",
       nodes.map { (labels($0.key), $0.presence == .up ? 1 : 0) })
     func reasons(_ waits: [NodeWait]) -> [(MetricsText.Labels, Int)] {
       Set(waits.map(\.reason)).sorted().map { ([("reason", $0)], 1) }
     }
     metrics.add("waits", "What the node waits for.", reasons(status.waits + status.problems))
-    metrics.add("problems", "Why an operator must act.", reasons(status.problems))
+    metrics.add("problems", "Problems that require an operator's action, by reason.", reasons(status.problems))
     metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
     metrics.add("ready", "Whether /ready answers with 200.", status.obstacles.isEmpty ? 1 : 0)
     metrics.add(
-      "conflicts_total", "Writes that were stored, and then refused, or replaced by one that had not seen them.",
+      "conflicts_total", "Stored writes that were later refused, or overwritten by a write that had not seen them.",
       [([("kind", "refused")], status.conflicts.refused), ([("kind", "replaced")], status.conflicts.replaced)])
     metrics.add("conflicts_open", "Lost writes that nobody has repaired or dismissed.", status.conflicts.open)
     let copies = status.live?.copies
     metrics.add("versions", "Versions of models.", copies?.versionCount ?? 0)
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)
     metrics.add(
-      "versions_short_of_copies", "Versions that fewer members have than a majority.", copies?.shortCount ?? 0)
+      "versions_short_of_copies", "Versions whose files are on fewer than a majority of the members.",
+      copies?.shortCount ?? 0)
     if let scrub = status.live?.scrub {
-      metrics.add("scrub_time_seconds", "When all logs and views were last read for damage.", (scrub.time ?? 0) / 1_000)
-      metrics.add("scrub_damaged_total", "Damaged blocks and hashes in them, or in files of models.", scrub.damageCount)
-      metrics.add("scrub_lost_blocks", "Those that no peer has sent again yet.", scrub.lostCount)
+      metrics.add(
+        "scrub_time_seconds", "When all logs and views were last checked for damage.", (scrub.time ?? 0) / 1_000)
+      metrics.add(
+        "scrub_damaged_total", "Damaged blocks and hashes found in logs, views or files of models.", scrub.damageCount)
+      metrics.add("scrub_lost_blocks", "Damaged blocks that no peer has sent again yet.", scrub.lostCount)
     }
     for case (let name, let job?) in [("backup", status.live?.backup), ("compaction", status.live?.compaction)] {
       metrics.add("\(name)_time_seconds", "When the last successful \(name) began, or 0.", (job.time ?? 0) / 1_000)
@@ -108,12 +117,13 @@ enum Metrics {
       metrics.add("cluster_backup_age_seconds", "Age of the last good snapshot of any member.", age / 1_000)
     }
     metrics.add(
-      "grant_expiry_time_seconds", "When the next grant of a name expires, or when its last one has.",
+      "grant_expiry_time_seconds", "For each name, when its next grant expires, or when its last grant expired.",
       status.grantExpiries.map { ([("name", $0.name)], $0.time / 1_000) })
     if let https = status.live?.https {
       metrics.add("tls_certificate_expiry_time_seconds", "When the certificate in use expires.", https.expiry / 1_000)
       metrics.add(
-        "tls_certificate_current", "Whether the certificate in use is the one in the files.", https.isCurrent ? 1 : 0)
+        "tls_certificate_current", "Whether the certificate in use matches the certificate files on disk.",
+        https.isCurrent ? 1 : 0)
     }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }

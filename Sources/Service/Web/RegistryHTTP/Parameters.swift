@@ -22,7 +22,7 @@ struct Parameters {
           || prefixes.contains(where: { start in fields.contains { name.isExactly(start + $0) } })
       else {
         throw .badRequest(
-          "there is no parameter \(name); there are: \(known.joined(separator: ", "))"
+          "unknown parameter \(name); the parameters are: \(known.joined(separator: ", "))"
             + (fields.isEmpty ? "" : ", and the fields \(fields.joined(separator: ", "))"))
       }
       guard values.updateValue(value, forKey: ExactText(name)) == nil else {
@@ -42,7 +42,9 @@ struct Parameters {
 
   func number(_ name: String) throws(Refusal) -> UInt64? {
     guard let text = self[name] else { return nil }
-    guard let number = UInt64(text) else { throw .badRequest("\(name) is a number, not \(text)") }
+    guard let number = UInt64(text) else {
+      throw .badRequest("the parameter \(name) must be a non-negative integer, not \(text)")
+    }
     return number
   }
 
@@ -52,8 +54,9 @@ struct Parameters {
   func object(_ name: String) throws(Refusal) -> JSON? {
     guard let text = self[name] else { return nil }
     guard let json = try? JSON(parsingExactly: Array(text.utf8)), json.object != nil else {
-      let other = name == "after" ? "it takes next of the last page" : "or write \(name).FIELD=VALUE"
-      throw .badRequest("\(name) is a JSON object, not \(text); \(other)")
+      let other =
+        name == "after" ? "pass the value of \"next\" from the previous page" : "you can also write \(name).FIELD=VALUE"
+      throw .badRequest("the parameter \(name) must be a JSON object, not \(text); \(other)")
     }
     return json
   }
@@ -61,7 +64,7 @@ struct Parameters {
   /// Whether the client has asked to be answered when its write is signed.
   func waits() throws(Refusal) -> Bool {
     guard let text = option("wait") else { return false }
-    guard text == "signed" else { throw .badRequest("wait is signed, not \(text)") }
+    guard text == "signed" else { throw .badRequest("the parameter wait must be \"signed\", not \(text)") }
     return true
   }
 
@@ -70,7 +73,7 @@ struct Parameters {
     switch values[ExactText(name)] {
     case nil, "0", "false": return false
     case "", "1", "true": return true
-    case let text?: throw .badRequest("\(name) is true or false, not \(text)")
+    case let text?: throw .badRequest("the parameter \(name) must be true or false, not \(text)")
     }
   }
 }

@@ -17,24 +17,25 @@ public struct PublicAddress: Sendable {
 
   public init(_ text: String) throws(Failure) {
     guard let authority = RequestTarget.authority(of: text) else {
-      throw Failure(description: "it begins with https:// or http://")
+      throw Failure(description: "the address must begin with https:// or http://")
     }
     guard let origin = Origin(String(text[..<authority.endIndex])), !origin.host.isEmpty,
       Self.consists(origin.host, of: "-._:[]"), !origin.host.contains(":") || origin.host.hasPrefix("[")
-    else { throw Failure(description: "its host is a name in ASCII or an IP address, with a port or without") }
+    else { throw Failure(description: "the host must be an ASCII name or an IP address, with an optional port") }
     var path = text[authority.endIndex...]
     while path.last == "/" { path.removeLast() }
     let segments = path.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
     // Clients and proxies spell other characters in several ways.
     guard Self.consists(String(path), of: "-._~/"), !segments.contains(where: { ["", ".", ".."].contains($0) }) else {
-      throw Failure(description: "its path has only letters, digits and -._~ between single slashes, and no query")
+      throw Failure(
+        description: "the path may contain only letters, digits and -._~ between single slashes, and no query")
     }
     // Without this, `inner` could not tell whether the proxy has removed the path. Other paths have a second spelling.
     let own =
       ["entries", "drives", "calls"]
       + (segments.count > 1 ? [] : ["changes", "status", "peers", "health", "ready", "metrics", "graph"])
     if let first = segments.first, own.contains(String(first)) {
-      throw Failure(description: "the server has the path \(path) itself; choose another one")
+      throw Failure(description: "the path \(path) conflicts with one of the server's own routes; choose another path")
     }
     self.origin = origin
     self.path = String(path)

@@ -105,12 +105,12 @@ public struct Router: Sendable {
     guard let resource = found else {
       let place = access.address.flatMap { $0.path.isEmpty ? nil : ", below \($0.path)" } ?? ""
       let paths = Resource.paths(of: try observer.node.definition()).joined(separator: ", ")
-      throw Refusal(.notFound, "NOT_FOUND", "there is no \(target.path); there are\(place): \(paths)")
+      throw Refusal(.notFound, "NOT_FOUND", "unknown path \(target.path); the available paths are\(place): \(paths)")
     }
     guard resource.methods.contains(request.method) else {
       throw Refusal(
         .methodNotAllowed, "METHOD_NOT_ALLOWED",
-        "\(target.path) takes \(resource.methods.joined(separator: ", ")), not \(request.method)",
+        "the path \(target.path) allows only \(resource.methods.joined(separator: ", ")), not \(request.method)",
         ["Allow": resource.methods.joined(separator: ", ")])
     }
     return (resource, target)
@@ -246,7 +246,8 @@ public struct Router: Sendable {
     if ["GET", "HEAD"].contains(request.method), [.ok, .notModified].contains(response.status),
       let wanted = request.fields["If-Match"], !EntityTag.isNamed(response.fields["ETag"] ?? "", in: wanted)
     {
-      return Self.refusal(.preconditionFailed, code: "PRECONDITION_FAILED", "If-Match does not name the present tag")
+      return Self.refusal(
+        .preconditionFailed, code: "PRECONDITION_FAILED", "the header If-Match does not match the current ETag")
     }
     if let address = access.address, let link = response.fields["Link"], link.hasPrefix("</") {
       response.fields["Link"] = "<" + address.path + link.dropFirst()

@@ -29,7 +29,7 @@ struct ViewState: Equatable, CustomStringConvertible {
     let bare = EntityTag.bare(text)
     let position = try? ChangePosition(bare)
     guard let length = UInt64(bare) ?? (position?.hash == nil ? nil : position?.length) else {
-      throw .badRequest("at is a length of the view, or an ETag, not \(text)")
+      throw .badRequest("the parameter at must be a length of the view or an ETag, not \(text)")
     }
     self.init(length: length, hash: position?.hash)
   }
@@ -44,18 +44,23 @@ struct ViewState: Equatable, CustomStringConvertible {
     let view = try node.base.view(RegistryView.name)
     if length == view.length, hash == nil || hash == Self.hash(view.treeHash) { return (node.records, try Self(node)) }
     guard length <= view.length else {
-      throw Refusal(.notFound, "NO_SUCH_STATE", "the view has \(view.length) blocks, not \(length)")
+      throw Refusal(
+        .notFound, "NO_SUCH_STATE",
+        "there is no state at length \(length), because the view has only \(view.length) blocks")
     }
     guard !view.cut.lacks(stateAt: length) else {
-      throw Refusal(.gone, "STATE_GONE", "the history was compacted, and the oldest state has \(view.cut.state) blocks")
+      throw Refusal(
+        .gone, "STATE_GONE",
+        "the requested state was removed by a compaction; the oldest remaining state is at length \(view.cut.state)")
     }
     let found = Self.hash(try view.treeHash(at: length))
     guard hash == nil || hash == found else {
       throw Refusal(
-        .gone, "STATE_GONE", "the order of the newest entries has changed since state \(self); start again without at")
+        .gone, "STATE_GONE",
+        "the order of the newest log entries has changed since state \(self); start again without the parameter at")
     }
     guard let database = try node.records.at(length) else {
-      throw Refusal.badRequest("length \(length) is inside a transaction")
+      throw Refusal.badRequest("cannot read the state at length \(length), which is in the middle of a transaction")
     }
     return (database, ViewState(length: length, hash: found))
   }

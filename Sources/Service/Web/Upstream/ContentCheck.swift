@@ -33,7 +33,7 @@ package struct ContentCheck {
   }
 
   package static func mismatch(_ file: FileList.File) -> UpstreamFailure {
-    .wrong("sends other bytes for \(file.path) than its list names; they are not kept")
+    .wrong("sent contents for \(file.path) that do not match its list of files; they were discarded")
   }
 
   /// Why the bytes of a file cannot be verified. Such a file is listed, but never fetched.

@@ -48,7 +48,7 @@ package struct Curl: Sendable {
         // The body is read so that the connection can be used again.
         return {
           room -= $0.count
-          if room < 0 { throw UpstreamFailure.wrong("sends an endless redirect") }
+          if room < 0 { throw UpstreamFailure.wrong("sent a redirect whose body is too long") }
         }
       }
       guard let reference else { return }
@@ -60,9 +60,11 @@ package struct Curl: Sendable {
   func follow(_ reference: String, from address: WebAddress) throws -> WebAddress {
     guard !reference.isEmpty, let next = address.following(reference) else {
       throw UpstreamFailure.wrong(
-        "leads to something that is not an HTTP address: \(reference.prefix(60).prefix { $0 != "?" })")
+        "refers to something that is not an HTTP address: \(reference.prefix(60).prefix { $0 != "?" })")
     }
-    guard next.isSecure || !address.isSecure else { throw UpstreamFailure.wrong("leads from HTTPS to \(next.origin)") }
+    guard next.isSecure || !address.isSecure else {
+      throw UpstreamFailure.wrong("redirects or links from HTTPS to the insecure address \(next.origin)")
+    }
     return next
   }
 
@@ -101,7 +103,7 @@ package struct Curl: Sendable {
     do {
       try library.perform(options(for: request, address)) { bytes in
         room -= bytes.count
-        guard room > 0 else { throw UpstreamFailure.wrong("sends an endless header") }
+        guard room > 0 else { throw UpstreamFailure.wrong("sent response headers that are too long") }
         guard sink == nil, case let line = bytes.prefix(while: { $0 != 10 && $0 != 13 }) else { return }
         guard line.isEmpty else { return lines.append(String(decoding: line, as: UTF8.self)) }
         let head = Self.head(exchange(&lines, with: []), of: address)
@@ -109,7 +111,7 @@ package struct Curl: Sendable {
       } body: {
         try sink?($0)
       }
-      if sink == nil { throw LibCurl.Failure(code: 52, text: "there is no header", proxyStatus: 0) }
+      if sink == nil { throw LibCurl.Failure(code: 52, text: "the response has no headers", proxyStatus: 0) }
     } catch let error as LibCurl.Failure { throw failure(error, at: address, hasAnswered: sink != nil) }
   }
 

@@ -36,12 +36,13 @@ final class HostResolver: Sendable {
     let end = lookup.start + (hasProxy && isName ? Self.proxyPatience : Self.lifetime)
     guard let found = lookup.answer.wait(milliseconds: end - min(end, now), until: { $0 != nil }) ?? .some([]) else {
       throw UpstreamFailure.wrong(
-        "leads to \(address.origin), which is in a private network; --upstream-redirect \(address.origin) allows that")
+        "redirects or links to \(address.origin), which is in a private network; "
+          + "--upstream-redirect \(address.origin) allows that")
     }
     guard found.isEmpty else { return .addresses(found) }
     if hasProxy { return .proxy }
     lookups.withLock { $0[host] = nil }
-    throw UpstreamFailure.unavailable("leads to \(host), which has no address")
+    throw UpstreamFailure.unavailable("redirects or links to the host \(host), which cannot be resolved")
   }
 }
 

@@ -9,7 +9,7 @@ package struct HubSnapshot: Sendable {
   static let maximumFileCount = 100_000
   package static let maximumByteCount: UInt64 = 64 << 20
   static let tooLong = UpstreamFailure.wrong(
-    "sends a list of more than 100,000 files, 1,000 pages or 64 MiB, or one without an end")
+    "sent a list that exceeds 100,000 files, 1,000 pages or 64 MiB, or that never ends")
 
   /// The entry for which it was fetched, and the address of that at the upstream.
   package let name, source: String
@@ -58,7 +58,7 @@ package struct HubSnapshot: Sendable {
     var sizes: [String: UInt64] = [:]
     if let odd = files.first(where: { sizes.updateValue($0.byteCount, forKey: $0.tag) ?? $0.byteCount != $0.byteCount })
     {
-      throw UpstreamFailure.wrong("lists the content of \(odd.path) with two sizes")
+      throw UpstreamFailure.wrong("lists two different sizes for the content of \(odd.path)")
     }
     guard encoded().count <= Self.maximumByteCount / 2 else { throw Self.tooLong }
   }
@@ -67,7 +67,7 @@ package struct HubSnapshot: Sendable {
   package static func obstacle(toStoring path: String) -> UpstreamFailure? {
     do throws(HubError) { try Commit.check(path: path) } catch { return .wrong("lists a bad path: \(error.text)") }
     return path.prefix { $0 != "/" } == Mirror.listPath
-      ? .wrong("lists \(Mirror.listPath), which is the name of a mirror's own list") : nil
+      ? .wrong("lists the path \(Mirror.listPath), which is reserved for a mirror's own list of files") : nil
   }
 
   /// Whether git could have a path.
@@ -89,7 +89,7 @@ package struct HubSnapshot: Sendable {
 
   /// Reads a page of a tree.
   static func files(in tree: JSON?) throws -> [FileList.File] {
-    guard let items = tree?.array else { throw UpstreamFailure.wrong("sends something else than a list of files") }
+    guard let items = tree?.array else { throw UpstreamFailure.wrong("did not send a valid list of files") }
     return try items.filter { $0["type"] != "directory" }.map { item in
       let path = item["path"]?.string ?? ""
       if !isRelative(path), let obstacle = obstacle(toStoring: path) { throw obstacle }

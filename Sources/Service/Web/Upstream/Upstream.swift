@@ -75,14 +75,15 @@ package final class Upstream: Sendable {
     let members = try json(at: address(of: path), name, revision, retry, &room).json.object
     if let algorithm = members?["hashAlgorithm"]?.string, !["sha1", "sha256"].contains(algorithm) {
       throw UpstreamFailure.unsupported(
-        "\(HubName.id(of: name)) has ids of the hashAlgorithm \(algorithm.prefix(20)), and mirrors know only sha1 and sha256"
+        "\(HubName.id(of: name)) uses the hashAlgorithm \(algorithm.prefix(20)) "
+          + "for its ids, but mirrors support only sha1 and sha256"
       )
     }
     guard let members, let id = members["sha"]?.string.flatMap({ GitID(text: $0) }) else {
-      throw UpstreamFailure.wrong("names no commit of \(HubName.id(of: name))")
+      throw UpstreamFailure.wrong("sent no commit id for \(HubName.id(of: name))")
     }
     guard GitID(text: revision) == nil || id.begins(with: revision) else {
-      throw UpstreamFailure.wrong("answers with the commit \(id) for \(revision)")
+      throw UpstreamFailure.wrong("answered a request for the commit \(revision) with the different commit \(id)")
     }
     return Information(id: id, members: members)
   }
@@ -125,7 +126,7 @@ package final class Upstream: Sendable {
     let files = try HubSnapshot.files(in: answer.json).filter { $0.path.isExactly(path) }
     // Clients remember forever that a file is missing.
     guard !files.isEmpty || information.paths?.contains(path) == false else {
-      throw UpstreamFailure.wrong("does not describe \(path)")
+      throw UpstreamFailure.wrong("sent no information about the file \(path)")
     }
     return try snapshot(name, information, files)
   }
@@ -140,7 +141,7 @@ package final class Upstream: Sendable {
     var room = 4 << 20
     let lists = try json(at: address(of: HubName.apiPath(of: name) + "/refs?include_prs=1"), name, "", retry, &room)
       .json
-    let flaw = UpstreamFailure.wrong("sends something else than a list of branches")
+    let flaw = UpstreamFailure.wrong("did not send a valid list of branches")
     guard lists["branches"]?.array != nil else { throw flaw }
     return try Ref.kinds.flatMap { kind in
       try (lists[kind]?.array ?? []).map { item in
@@ -227,7 +228,7 @@ package final class Upstream: Sendable {
     }
     // Without a length in the header, a broken connection looks like the end.
     guard isPart ? position > range.lowerBound : position >= range.upperBound else {
-      throw UpstreamFailure.unavailable("breaks off before the end of \(file.path)")
+      throw UpstreamFailure.unavailable("stopped sending before the end of \(file.path)")
     }
   }
 
@@ -266,7 +267,7 @@ package final class Upstream: Sendable {
 
   private func address(of path: String) throws -> WebAddress {
     guard let whole = WebAddress("\(address)/\(path)") else {
-      throw UpstreamFailure.noRevision("takes no address of this length")
+      throw UpstreamFailure.noRevision("cannot be asked, because the request's URL would be too long")
     }
     return whole
   }
@@ -287,7 +288,7 @@ package final class Upstream: Sendable {
     }
     room -= body.count
     guard let last, let json = try? JSON(parsing: body) else {
-      throw UpstreamFailure.wrong("does not answer as a hub does: that is not JSON")
+      throw UpstreamFailure.wrong("does not answer like a hub: its response is not JSON")
     }
     return (json, last)
   }

@@ -26,7 +26,7 @@ package enum UpstreamFailure: Error, Equatable {
 
   package func text(of hub: WebAddress) -> String {
     switch self {
-    case .limited(let seconds): "the upstream \(hub) has had too many requests, and asks to wait \(seconds) s"
+    case .limited(let seconds): "the upstream \(hub) is limiting the rate of requests, and asks to wait \(seconds) s"
     case .unsupported(let text): text
     case .noModel(let text), .noRevision(let text), .gated(let text), .unavailable(let text), .misconfigured(let text),
       .wrong(let text):
@@ -38,11 +38,12 @@ package enum UpstreamFailure: Error, Equatable {
 extension Curl {
   /// Puts the blame on the host to which the hub has redirected.
   private func subject(_ address: WebAddress) -> String {
-    address.origin == hub.origin ? "" : "leads to \(address.origin), which "
+    address.origin == hub.origin ? "" : "redirects or links to \(address.origin), which "
   }
 
   private func refusal(byProxy status: Int, at address: WebAddress) -> UpstreamFailure {
-    let remedy = status == 407 ? "put its user and password in that variable" : "allow \(address.host) there"
+    let remedy =
+      status == 407 ? "put the proxy's user name and password in that variable" : "allow \(address.host) there"
     return .misconfigured(
       subject(address) + "is blocked by the proxy in \(address.proxyVariable ?? "use") (\(status)); \(remedy)")
   }
@@ -57,13 +58,17 @@ extension Curl {
     case _ where error.text.hasPrefix("Unsupported proxy") || error.text.contains("@") && !way.isEmpty:
       .misconfigured(
         subject
-          + "cannot be reached, since \(address.proxyVariable ?? "the proxy") is no valid address; percent-encode its password"
+          + "cannot be reached, because \(address.proxyVariable ?? "the proxy") is not "
+          + "a valid address; percent-encode the password in it"
       )
     case 77: .misconfigured(subject + "cannot be verified, since the file in CURL_CA_BUNDLE is unusable: \(cause)")
     case 60:
       .misconfigured(
-        subject + "has a certificate that is not trusted here; CURL_CA_BUNDLE names the file of authorities: \(cause)")
-    default: .unavailable(subject + (hasAnswered ? "breaks off" : "does not answer") + "\(way): \(cause)")
+        subject
+          + "has a certificate that is not trusted here; set CURL_CA_BUNDLE to a file of trusted authorities: \(cause)")
+    default:
+      .unavailable(
+        subject + (hasAnswered ? "stopped in the middle of its answer" : "does not answer") + "\(way): \(cause)")
     }
   }
 
@@ -86,12 +91,12 @@ extension Curl {
     let way = head.address.proxyVariable.map { "; the proxy in \($0) may block it" } ?? ""
     return switch head.status {
     case _ where head["x-error-code"] == "GatedRepo":
-      .gated("gives \(id) only with a token in --upstream-token whose owner has accepted its licence")
+      .gated("serves \(id) only with a token in --upstream-token whose owner has accepted the licence")
     case 401 where subject.isEmpty, 403 where subject.isEmpty && head.isAboutToken:
       .misconfigured((hasToken ? "does not accept the" : "needs a") + " token in --upstream-token" + words)
     case 407: refusal(byProxy: head.status, at: head.address)
     case 429:
-      head.waitSeconds.map { .limited(seconds: $0) } ?? .unavailable(subject + "has had too many requests (429)")
+      head.waitSeconds.map { .limited(seconds: $0) } ?? .unavailable(subject + "is limiting the rate of requests (429)")
     // A node of ours asks for one second with every 503. A 503 may concern only one file, so it is soon checked again.
     case 503 where head.waitSeconds ?? 0 > 1: .limited(seconds: min(head.waitSeconds ?? 0, 30))
     case 408, 500...:

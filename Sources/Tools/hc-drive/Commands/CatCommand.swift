@@ -5,14 +5,15 @@ import ToolKit
 
 struct CatCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "cat", abstract: "Print a file of a model or drive, or a part of it.")
+    commandName: "cat", abstract: "Print all or part of a file of a model or drive.")
 
   @OptionGroup var peers: PeerOptions
   @OptionGroup var version: VersionOptions
 
   @Option(
     name: [.customShort("r"), .customLong("range")], parsing: .unconditional,
-    help: ArgumentHelp("Only these bytes: 3..7 excludes byte 7; -10.. is the last ten.", valueName: "range"))
+    help: ArgumentHelp(
+      "Print only these bytes: 3..7 is bytes 3 to 6, and -10.. is the last ten bytes.", valueName: "range"))
   var range: BlockRange?
 
   @OptionGroup var drive: DriveOptions
@@ -31,7 +32,9 @@ struct CatCommand: ParsableCommand {
       let byteCount = try content.byteCount()
       guard let bytes = range.resolve(length: byteCount) else {
         throw ToolError(
-          .negative, "\(file.path) has \(counted(byteCount, "byte")), and no byte \(range.defaultValueDescription)")
+          .negative,
+          "the range \(range.defaultValueDescription) is out of bounds: the file "
+            + "\(file.path) has \(counted(byteCount, "byte"))")
       }
       part = bytes
     }

@@ -17,7 +17,9 @@ struct CreateCommand: ParsableCommand {
     help: ArgumentHelp("Encrypt the drive with the key in this file.", valueName: "file"), completion: .file())
   var encryptionKey: EncryptionKeyArgument?
 
-  @Flag(name: .customLong("if-missing"), help: "If the store has a drive with this name already, print its key.")
+  @Flag(
+    name: .customLong("if-missing"), help: "If a drive with this name already exists, print its key instead of failing."
+  )
   var ifMissing = false
 
   @Argument(help: "The name of the drive in this store.")
@@ -25,14 +27,17 @@ struct CreateCommand: ParsableCommand {
 
   func run() throws {
     guard case .name(let text) = name.target else {
-      throw ToolError(.usage, "\(name.text) is not a name", hint: "choose a name")
+      throw ToolError(
+        .usage, "\(name.text) is not a valid name for a new drive",
+        hint: "choose a plain name that does not look like a key, a link or model:NAME")
     }
     let store = try location.open(create: true)
     let folder = DriveReference.folder(text, in: store)
     let exists = try folder.has(name: "db")
     guard !exists || ifMissing else {
       throw ToolError(
-        .refused, "a drive is already called \(text)", hint: "\(here: "hc-drive info \(SafeText.word(text))") shows it")
+        .refused, "a drive named \(text) already exists",
+        hint: "\(here: "hc-drive info \(SafeText.word(text))") shows that drive")
     }
     let drive = try Drive(in: folder, encryptionKey: encryptionKey?.key())
     // The contents have a name, too, for people who look at the logs.

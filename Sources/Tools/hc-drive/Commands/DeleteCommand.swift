@@ -7,7 +7,7 @@ import ToolKit
 struct DeleteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "delete",
-    abstract: "Delete a version or a whole model for good, on all nodes. It does not go to the trash.")
+    abstract: "Permanently delete a version or a whole model on all nodes, bypassing the trash.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -17,7 +17,11 @@ struct DeleteCommand: ParsableCommand {
 
   @OptionGroup var confirmation: Confirmation
 
-  @Argument(help: "The model, with its entry and all versions; with @ and a tag or id, only that version and its tags.")
+  @Argument(
+    help: """
+      The model to delete, with its entry and all versions. NAME@TAG or \
+      NAME@ID deletes only that version and its tags.
+      """)
   var model: String
 
   func run() throws {
@@ -45,7 +49,8 @@ struct DeleteCommand: ParsableCommand {
         })
       if chosen == nil, try after.entries.get(name) != nil {
         throw ToolError(
-          .temporary, "\(name) is still there: somebody changed it at the same time", hint: "run it again")
+          .temporary, "the model \(name) still exists, because somebody changed it during the deletion",
+          hint: "run the command again")
       }
     }
     let output = Output.standard()
@@ -70,8 +75,9 @@ struct DeleteCommand: ParsableCommand {
       })
     else { return }
     throw ToolError(
-      .refused, "the branch \(branch.name) names \(name)@\(id.short)",
-      hint: "move it first: \(here: "hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))")")
+      .refused, "cannot delete \(name)@\(id.short), because the branch \(branch.name) points to that version",
+      hint:
+        "move the branch first: \(here: "hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))")")
   }
 
   private func delete(_ name: String, _ id: VersionID?, _ access: RegistryAccess) throws {

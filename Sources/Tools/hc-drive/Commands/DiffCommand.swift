@@ -50,13 +50,16 @@ struct DiffCommand: ParsableCommand {
 
   private func ofDrive() throws -> [(MirrorStep.Kind, String)] {
     func number(_ text: String) throws -> UInt64 {
-      guard let number = UInt64(text) else { throw ValidationError("the version of a drive is a number, not \(text)") }
+      guard let number = UInt64(text) else {
+        throw ValidationError("the version of a drive must be a number, not \(text)")
+      }
       return number
     }
     let old = try number(old)
     let open = try OpenDrive(reading: drive, peers, at: new.map(number))
     guard old <= open.drive.version else {
-      throw ToolError(.usage, "version \(old) is newer than \(open.drive.version)", hint: "give the older one first")
+      throw ToolError(
+        .usage, "version \(old) is newer than \(open.drive.version)", hint: "give the older version first")
     }
     guard try open.drive.isVersion(old) else { throw DriveError.notAVersion(old) }
     return try open.drive.changes(since: old).map {

@@ -30,8 +30,8 @@ struct FreeCommand: ParsableCommand {
     let log = try open.drive.contents()
     if all, open.drive.isOwn, !dryRun {
       throw ToolError(
-        .refused, "this store writes the drive, and may have the only copy of its contents",
-        hint: "\(here: "hc-drive rm") and `free` without --all delete what is not needed")
+        .refused, "cannot use --all, because this store owns the drive and may hold the only copy of its contents",
+        hint: "remove unneeded files with \(here: "hc-drive rm"), then run this command without --all")
     }
     // No version lists the blocks of a running import yet.
     let locks =
@@ -58,7 +58,9 @@ struct FreeCommand: ParsableCommand {
       try free(stored + unused, of: log, in: open.store)
       room.makeReserve()
     }
-    if !pinned.isEmpty { Messages.note("the files of \(counted(pins.versions.count, "version")) of the registry stay") }
+    if !pinned.isEmpty {
+      Messages.note("keeping the files of \(counted(pins.versions.count, "version")) published in the registry")
+    }
     let output = Output.standard()
     if options.json {
       try output.line(["blocks": .integer(Int64(count)), "size": .integer(Int64(size))])
@@ -86,14 +88,15 @@ struct FreeCommand: ParsableCommand {
     let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
     if try !store.free(ranges, of: log) {
       Messages.warning(
-        "the store keeps some of the space for later blocks: a reader still needs it, or its file system cannot reclaim it"
+        "some of the freed space remains in the store, for reuse: a reader still "
+          + "needs the space, or the file system cannot reclaim it"
       )
     }
     // This reports a file that cannot be deleted.
     try store.removeUnusedFiles { $0.hasPrefix(parts) }
     let shared = try files.intersection(store.pathsOfFiles()).reduce(0) { $0 + Room.taken(by: $1) }
     if shared > 0 {
-      Messages.note("\(sizeText(shared)) stay on the disk, since other files have the same contents")
+      Messages.note("\(sizeText(shared)) remain on the disk, because other files share the same contents")
     }
   }
 }

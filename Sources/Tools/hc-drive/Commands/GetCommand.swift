@@ -16,10 +16,10 @@ struct GetCommand: ParsableCommand {
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would change, and change nothing.")
   var dryRun = false
 
-  @Flag(name: .customLong("delete"), help: "Remove files from the folder that the drive does not have.")
+  @Flag(name: .customLong("delete"), help: "Remove the folder's files that are not in the drive.")
   var deletes = false
 
-  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files when the drive has none.")
+  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files even if the drive is empty.")
   var allowsEmpty = false
 
   @Flag(
@@ -28,7 +28,9 @@ struct GetCommand: ParsableCommand {
   var inPlace = false
 
   @Option(
-    name: .shortAndLong, help: ArgumentHelp("The folder (default: .).", valueName: "folder"), completion: .directory)
+    name: .shortAndLong,
+    help: ArgumentHelp("The folder to download into (default: the current folder).", valueName: "folder"),
+    completion: .directory)
   var output: String?
 
   @OptionGroup var choice: FileChoice
@@ -39,7 +41,9 @@ struct GetCommand: ParsableCommand {
   var path: String?
 
   func validate() throws {
-    if deletes, output == nil { throw ValidationError("--delete needs --output, the folder in which to remove files") }
+    if deletes, output == nil {
+      throw ValidationError("--delete requires --output, to specify the folder from which files are removed")
+    }
   }
 
   private var folder: String { output ?? "." }
@@ -100,7 +104,7 @@ struct GetCommand: ParsableCommand {
     if files.isEmpty, !others.isEmpty, !allowsEmpty {
       throw ToolError(
         .refused, "the drive has no files to get, so --delete would remove all files of \(folder)",
-        hint: "check that it is the right drive and version; --allow-empty removes them")
+        hint: "check the drive and the version, or pass --allow-empty to remove all files anyway")
     }
     for path in others { try target.checkChange(of: path) }
     for file in files {
@@ -117,9 +121,10 @@ struct GetCommand: ParsableCommand {
   private func checkInPlace(_ open: OpenDrive) throws {
     if open.drive.isOwn, open.version == nil {
       throw ToolError(
-        .refused, "this store writes the drive, so others rely on its copy",
+        .refused, "cannot use --in-place, because this store owns the drive and peers rely on the store's copy",
         hint:
-          "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the store use the files that the drive came from")
+          "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the "
+          + "store use the original files instead of a copy")
     }
     if drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
   }

@@ -12,10 +12,10 @@ struct ImportCommand: ParsableCommand {
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would change, and change nothing.")
   var dryRun = false
 
-  @Flag(name: .customLong("delete"), help: "Remove files from the drive that the folder does not have.")
+  @Flag(name: .customLong("delete"), help: "Remove the drive's files that are not in the folder.")
   var deletes = false
 
-  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files when the folder has none.")
+  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files even if the folder is empty.")
   var allowsEmpty = false
 
   @Flag(
@@ -45,7 +45,7 @@ struct ImportCommand: ParsableCommand {
     if deletes, !allowsEmpty, source.files.isEmpty, try !open.drive.members().isEmpty {
       throw ToolError(
         .refused, "\(folder) has no files, so --delete would remove all files of the drive",
-        hint: "check that its disk is mounted; --allow-empty removes them")
+        hint: "check that the folder's disk is mounted, or pass --allow-empty to remove all files anyway")
     }
     let job = FolderImport(
       source: source, open: open, contents: try dryRun ? nil : open.contentStore(),
@@ -67,9 +67,9 @@ struct ImportCommand: ParsableCommand {
   private func warn(of links: [DrivePath]) {
     guard let first = links.min() else { return }
     let subject =
-      links.count == 1 ? "the link \(first) leads" : "\(first) and \(counted(links.count - 1, "more link")) lead"
-    Messages.warning("\(subject) out of the drive: readers will not get these contents")
-    Messages.hint("--dereference imports the files that links lead to")
+      links.count == 1 ? "the link \(first) points" : "\(first) and \(counted(links.count - 1, "more link")) point"
+    Messages.warning("\(subject) outside the drive, so readers will not get the linked contents")
+    Messages.hint("pass --dereference to import the files that the links point to")
   }
 }
 

@@ -7,10 +7,10 @@ struct LinkCommand: ParsableCommand {
 
   @OptionGroup var drive: DriveOptions
 
-  @Argument(help: "Where the link leads.")
+  @Argument(help: "The path that the link points to.")
   var target: String
 
-  @Argument(help: "The link.")
+  @Argument(help: "The path of the new link in the drive.")
   var path: String
 
   func run() throws {

@@ -22,7 +22,7 @@ struct ListCommand: ParsableCommand {
   @Flag(name: [.customShort("R"), .customLong("recursive")], help: "List the files in all folders.")
   var recursive = false
 
-  @Flag(name: [.customShort("l"), .customLong("long")], help: "Show sizes and links.")
+  @Flag(name: [.customShort("l"), .customLong("long")], help: "Show file sizes and link targets.")
   var long = false
 
   @Argument(help: "The drive (default: list the drives of the store).")

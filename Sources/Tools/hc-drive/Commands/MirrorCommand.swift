@@ -26,14 +26,16 @@ struct MirrorCommand: ParsableCommand {
   var excluded: [String] = []
 
   @Option(
-    name: .customLong("include"), help: ArgumentHelp("Fetch only what matches; repeatable.", valueName: "pattern"))
+    name: .customLong("include"),
+    help: ArgumentHelp("Fetch only files that match this pattern; repeatable.", valueName: "pattern"))
   var included: [String] = []
 
   @Option(
     name: .customLong("tag"), help: ArgumentHelp("Give the version a permanent tag; repeatable.", valueName: "name"))
   var tags: [String] = []
 
-  @Argument(help: "OWNER/NAME or datasets/OWNER/NAME, and after an @ a branch, tag or commit (default: main).")
+  @Argument(
+    help: "OWNER/NAME or datasets/OWNER/NAME, optionally followed by @ and a branch, tag or commit (default: main).")
   var model: String
 
   private var revision: String {
@@ -47,9 +49,11 @@ struct MirrorCommand: ParsableCommand {
   }
 
   func validate() throws {
-    guard upstream.address != nil else { throw ValidationError("--upstream must name the hub: https://HOST") }
+    guard upstream.address != nil else {
+      throw ValidationError("--upstream is required: give the address of the hub, as https://HOST")
+    }
     guard HubName.isValid(typedName), !revision.isEmpty else {
-      throw ValidationError("\(model) is not OWNER/NAME[@REVISION]")
+      throw ValidationError("invalid model name \(model): expected OWNER/NAME[@REVISION]")
     }
     for tag in tags {
       try ModelOperation.flaw(ofRef: tag).map { throw ValidationError("the \($0)") }
@@ -72,7 +76,7 @@ struct MirrorCommand: ParsableCommand {
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
     if try first.notes.isHeld(name, revision) {
-      Messages.warning("\(name)@\(revision) stays where it was set by hand")
+      Messages.warning("the branch \(name)@\(revision) was set by hand, so it does not follow the upstream")
       Messages.hint(TagCommand.givingBack(name, revision))
     }
     let retry = Self.retry(hub.address)
@@ -87,7 +91,8 @@ struct MirrorCommand: ParsableCommand {
       let kept = try KeptFiles(of: name, head: head, notes, registry)
       let snapshot = try kept.snapshot() ?? hub.snapshot(name, information, retry)
       if information.contradicts(snapshot) {
-        Messages.warning("the upstream now names other files for this commit; the first list stays")
+        Messages.warning(
+          "the upstream now lists different files for this commit; keeping the list that was fetched first")
       }
       var publishing = snapshot.publishing(as: [revision])
       publishing.tags = tags
@@ -165,14 +170,15 @@ struct MirrorCommand: ParsableCommand {
           let names = PathPattern.names(file.path)
           return names.indices.contains { pattern.matches(Array(names[...$0]), isFolder: $0 < names.count - 1) }
         }
-        if found.isEmpty { Messages.warning("\(option) \(text) matches nothing") }
+        if found.isEmpty { Messages.warning("\(option) \(text) matches no file") }
         all.formUnion(found)
       }
     }
     let (inside, outside) = (matches("--include", included), matches("--exclude", excluded))
     let chosen = files.filter { (included.isEmpty || inside.contains($0)) && !outside.contains($0) }
     guard !chosen.isEmpty || files.isEmpty else {
-      throw ToolError(.negative, "the patterns leave none of \(counted(files.count, "file"))")
+      throw ToolError(
+        .negative, "no file is left to fetch after applying --include and --exclude to \(counted(files.count, "file"))")
     }
     return chosen
   }
@@ -180,7 +186,8 @@ struct MirrorCommand: ParsableCommand {
   private func report(_ name: String, _ outcome: Publication.Outcome, _ snapshot: HubSnapshot, fetched: UInt64) throws {
     let (data, count, total) = (Output.standard(), outcome.version.files.count - 1, snapshot.list.files.count)
     if snapshot.isRestricted {
-      Messages.warning("\(name) is gated or private at the upstream, and all who may read here get it")
+      Messages.warning(
+        "\(name) is gated or private at the upstream, but everyone who may read this registry can download it")
     }
     if options.json {
       try data.line([

@@ -21,7 +21,8 @@ struct PinCommand: ParsableCommand {
   @Argument(help: "The name of the model, which is created if it is missing.")
   var name: String
 
-  @Argument(help: "The drive: its name in the store, its key, or a pear:// link (default: that of the entry).")
+  @Argument(
+    help: "The drive: its name in the store, its key, or a pear:// link (default: the drive in the model's entry).")
   var drive: DriveReference?
 
   func run() throws {
@@ -38,7 +39,8 @@ struct PinCommand: ParsableCommand {
     }
     guard let reference = drive ?? key.flatMap({ DriveReference(argument: KeyIdentifier.encode($0)) }) else {
       throw ToolError(
-        .negative, "the registry has no entry \(name)", hint: "name the drive, too: \(here: "hc-drive pin NAME DRIVE")")
+        .negative, "the registry has no entry \(name)",
+        hint: "specify the drive, too: \(here: "hc-drive pin NAME DRIVE")")
     }
     var (opening, peers) = (DriveOptions(), registry.peers)
     (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
@@ -61,8 +63,11 @@ struct PinCommand: ParsableCommand {
         continue
       }
       throw ToolError(
-        .refused, "the drive was truncated after \(name)@\(id.short), which the nodes keep",
-        hint: "\(here: "hc-drive get") its files, and \(here: "hc-drive publish") them")
+        .refused,
+        "cannot publish the drive: it was truncated after \(name)@\(id.short) "
+          + "was published, and the nodes still keep that version",
+        hint: "download the drive's files with \(here: "hc-drive get"), and "
+          + "publish the folder with \(here: "hc-drive publish")")
     }
   }
 }

@@ -30,7 +30,7 @@ struct PruneCommand: ParsableCommand {
 
   func validate() throws {
     if keptCount == nil, age == nil {
-      throw ValidationError("--keep-last or --older-than must say which versions to keep")
+      throw ValidationError("pass --keep-last or --older-than to choose which versions to keep")
     }
   }
 
@@ -71,7 +71,9 @@ struct PruneCommand: ParsableCommand {
     _ ids: [VersionID], for time: UInt64, _ access: RegistryAccess, _ signed: SignedRegistry
   ) throws -> [VersionID] {
     guard let ages = try access.ages(of: ids, at: signed.length) else {
-      let text = "all versions stay: only a running node of release 0.4.0 or later knows when a branch has left them"
+      let text =
+        "no version is deleted: --older-than requires a running node of release 0.4.0 or "
+        + "later, which knows when each version was last on a branch"
       guard dryRun else { throw ToolError(.temporary, text) }
       Messages.warning(text)
       return []
@@ -79,8 +81,8 @@ struct PruneCommand: ParsableCommand {
     let old = zip(ids, ages).filter { $1 >= time }.map(\.0)
     if old.count < ids.count {
       Messages.note(
-        "\(counted(ids.count - old.count, "older version stays", "older versions stay")): the age counts from when a branch "
-          + "or tag left it, or from when the node was upgraded or joined")
+        "keeping \(counted(ids.count - old.count, "older version")): a version's age is measured from "
+          + "when it last had a branch or tag, or from when the node was upgraded or joined")
     }
     return old
   }

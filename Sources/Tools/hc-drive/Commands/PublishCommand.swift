@@ -34,13 +34,13 @@ struct PublishCommand: ParsableCommand {
   var name: String
 
   func run() throws {
-    try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
+    try FolderSource.check(folder, hint: "give the folder first, then the name of the model")
     let access = try registry.open()
     let before = try access.readToChange()
     let publisher = try version.publisher(of: name, access, seen: before)
     let former = try formerDrive(before)
     if try !before.has(name), let twin = try before.notes.name(like: name) {
-      Messages.warning("this makes a second model beside \(twin), whose name differs only in its case")
+      Messages.warning("creating a second model beside \(twin); the two names differ only in upper and lower case")
     }
     let exclusions = Exclusions(choice, in: folder)
     let draft = try FolderDraft(
@@ -51,7 +51,9 @@ struct PublishCommand: ParsableCommand {
     }
     try Suspects(in: draft.open.drive, exclusions).warn()
     let result = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access)
-    if let former { Messages.note("the entry no longer names the drive \(KeyIdentifier.encode(former))") }
+    if let former {
+      Messages.note("the model's entry no longer refers to its previous drive \(KeyIdentifier.encode(former))")
+    }
     try version.report(result, of: name, options)
     try draft.finish()
   }
@@ -65,11 +67,11 @@ struct PublishCommand: ParsableCommand {
 
   private func check(_ source: FolderSource) throws {
     guard !source.files.isEmpty else {
-      throw ToolError(.refused, "\(folder) has no files to publish", hint: "check that its disk is mounted")
+      throw ToolError(.refused, "\(folder) has no files to publish", hint: "check that the folder's disk is mounted")
     }
     guard let link = source.outwardLinks.min() else { return }
     throw ToolError(
-      .refused, "the link \(folder)\(link) leads out of the folder, so readers would not get its content",
-      hint: "--dereference publishes the files that links lead to; --exclude leaves it out")
+      .refused, "the link \(folder)\(link) points outside the folder, so readers would not get the linked contents",
+      hint: "pass --dereference to publish the files that links point to, or --exclude to skip the link")
   }
 }

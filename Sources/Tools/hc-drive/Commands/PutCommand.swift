@@ -25,16 +25,16 @@ struct PutCommand: ParsableCommand {
     let open = try OpenDrive(writing: drive)
     let target = try DrivePath(path, convention: .unix)
     guard !path.contains("\\") else {
-      throw ToolError(.usage, "\(path) has a backslash, which JavaScript programs take for a slash")
+      throw ToolError(.usage, "the path \(path) contains a backslash, which JavaScript applications treat as a slash")
     }
     guard try target == .root || open.drive.members(of: target).isEmpty else {
-      throw ToolError(.refused, "\(target) is a folder", hint: "name the file in it: \(target)/NAME")
+      throw ToolError(.refused, "\(target) is a folder", hint: "give the path of a file in that folder: \(target)/NAME")
     }
     var folder = target.folder
     while folder != .root {
       guard try open.drive.file(folder) == nil else {
         throw ToolError(
-          .refused, "\(folder) is a file, so nothing can be in it", hint: "\(here: "hc-drive rm") removes it")
+          .refused, "\(folder) is a file, not a folder", hint: "\(here: "hc-drive rm") removes that file")
       }
       folder = folder.folder
     }

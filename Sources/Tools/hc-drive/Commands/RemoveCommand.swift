@@ -6,7 +6,7 @@ struct RemoveCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rm", abstract: "Remove files from a drive. Earlier versions keep them.")
 
-  @Flag(name: .shortAndLong, help: "Remove folders with all that is in them.")
+  @Flag(name: .shortAndLong, help: "Remove folders with all their contents.")
   var recursive = false
 
   @OptionGroup var drive: DriveOptions
@@ -24,7 +24,8 @@ struct RemoveCommand: ParsableCommand {
         guard !members.isEmpty else { throw ToolError(.negative, "the drive has no file \(path)") }
         guard recursive else {
           throw ToolError(
-            .usage, "\(path) is a folder with \(counted(members.count, "file"))", hint: "--recursive removes them")
+            .usage, "\(path) is a folder with \(counted(members.count, "file"))",
+            hint: "pass --recursive to remove the folder with its files")
         }
         for member in members { try batch.remove(member) }
       }

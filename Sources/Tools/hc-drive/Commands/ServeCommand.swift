@@ -30,7 +30,7 @@ struct ServeCommand: ParsableCommand {
   @OptionGroup var udp: DHTPortOptions
   @OptionGroup var readiness: ReadinessOptions
 
-  @Argument(help: "The drives (default: all drives of the store, later ones too).")
+  @Argument(help: "The drives to serve (default: all drives of the store, including those added later).")
   var drives: [DriveReference] = []
 
   func run() throws {
@@ -70,7 +70,9 @@ struct ServeCommand: ParsableCommand {
     if named.isEmpty || dht.isOnCommandLine, !named.contains(.dht), try dht.serverNodes().isChosen {
       return named + [.dht]
     }
-    if named.isEmpty { throw ValidationError("--listen is needed, HOST:PORT or unix:PATH, or else --dht") }
+    if named.isEmpty {
+      throw ValidationError("pass --listen HOST:PORT, --listen unix:PATH or --dht, so that peers can connect")
+    }
     return named
   }
 

@@ -23,7 +23,9 @@ struct TagCommand: ParsableCommand {
   @Argument(help: "The model.")
   var model: String
 
-  @Argument(help: ArgumentHelp("The version: a branch, a tag or an id. With --delete, the name.", valueName: "version"))
+  @Argument(
+    help: ArgumentHelp(
+      "The version: a branch, a tag or an id. With --delete, the branch or tag to delete.", valueName: "version"))
   var first: String
 
   @Argument(help: ArgumentHelp("The name of the branch or tag.", valueName: "name"))
@@ -33,10 +35,15 @@ struct TagCommand: ParsableCommand {
 
   func validate() throws {
     guard deletes == (second == nil) else {
-      throw ValidationError(deletes ? "--delete takes the model and one name" : "the name for the version is missing")
+      throw ValidationError(
+        deletes
+          ? "--delete requires exactly two arguments: the model, and the branch or tag"
+          : "missing the name of the branch or tag to give to the version")
     }
     if deletes, isFixed { throw ValidationError("only one of --delete and --fixed can be given") }
-    if ref == ModelOperation.main, deletes || isFixed { throw ValidationError("main stays a branch") }
+    if ref == ModelOperation.main, deletes || isFixed {
+      throw ValidationError("the branch main cannot be deleted or turned into a tag")
+    }
     if !deletes { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
   }
 
@@ -69,14 +76,15 @@ struct TagCommand: ParsableCommand {
       hasTried = true
       return try access.carryOut(.moveRefs(name: name, moves), "the change of \(ref)") ? () : nil
     }
-    Messages.note(target.map { "\(name)@\(ref) is \($0.short)" } ?? "\(name)@\(ref) is deleted")
+    Messages.note(target.map { "\(name)@\(ref) points to \($0.short)" } ?? "\(name)@\(ref) is deleted")
     if isHeld { Messages.hint(Self.givingBack(name, ref)) }
   }
 
   static func givingBack(_ name: String, _ branch: String) -> String {
     let hold = SafeText.word(Mirror.hold(of: branch))
     return
-      "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(hold)") gives it back to the upstream, from the next refresh or mirror command on"
+      "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(hold)") makes the branch "
+      + "follow the upstream again, from the next refresh or mirror command"
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
@@ -86,9 +94,10 @@ struct TagCommand: ParsableCommand {
         ? (present == nil || Mirror.isHold(ref)) && !deletes : !deletes || signed.notes.commits(of: name).count == 1
     else { return }
     throw ToolError(
-      .refused, "\(name) is a mirror, whose branches are those of its upstream",
+      .refused, "the model \(name) is a mirror, so its branches are determined by its upstream",
       hint: deletes
-        ? "\(here: "hc-drive delete \(SafeText.word(name))") deletes it with its last commit" : "--fixed makes a tag"
+        ? "\(here: "hc-drive delete \(SafeText.word(name))") deletes the whole mirror, including its last commit"
+        : "pass --fixed to create a tag instead"
     )
   }
 
@@ -99,9 +108,12 @@ struct TagCommand: ParsableCommand {
     if let present, present.isTag ? present.id != target : isFixed {
       throw ToolError(
         .refused,
-        present.isTag ? "\(ref) is a tag of \(present.id.short), and a tag never moves" : "\(ref) is a branch",
+        present.isTag
+          ? "the tag \(ref) already points to \(present.id.short), and a tag cannot be moved to another version"
+          : "a branch named \(ref) already exists",
         hint:
-          "choose another name, or delete it first: \(here: "hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))")"
+          "choose another name, or delete the existing one first: "
+          + "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))")"
       )
     }
     guard let standing = try signed.notes.standing(name, target), !standing.isFinished,
@@ -109,6 +121,6 @@ struct TagCommand: ParsableCommand {
     else { return }
     throw ToolError(
       .refused, "\(name)@\(target.short) is unfinished: its files are not on a majority of the nodes",
-      hint: "publish it again")
+      hint: "publish the version again")
   }
 }

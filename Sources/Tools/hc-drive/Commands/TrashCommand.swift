@@ -19,7 +19,7 @@ struct TrashCommand: ParsableCommand {
 
   @OptionGroup var confirmation: Confirmation
 
-  @Argument(help: "Only this model; with @ and a branch, tag or id, only the deletion that included this version.")
+  @Argument(help: "Only this model. With @ and a branch, tag or id, only the deletion that included that version.")
   var model: String?
 
   func run() throws {
@@ -34,18 +34,24 @@ struct TrashCommand: ParsableCommand {
         count > 1
       {
         throw ToolError(
-          .refused, "only whole deletions can be emptied from the trash, and those of \(model) have \(count) versions",
+          .refused,
+          "cannot remove just \(model) from the trash: versions that were deleted together can "
+            + "only be removed together, and that would remove \(count) versions",
           hint:
-            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") takes all of that name; or undelete it, and delete this version"
+            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") removes all deleted "
+            + "versions of the model; or undelete them, and then delete only this version"
         )
       }
       try confirmation.ask(
-        "empty the trash of \(counted(items.count, "deletion")), with \(counted(count, "version")), on all nodes")
+        "permanently remove \(counted(items.count, "deletion")), with "
+          + "\(counted(count, "version")), from the trash on all nodes")
       try access.empty(items.map(\.item))
     }
     try TrashList(items, signed).write(
       options, expiries: empties ? nil : access.expiries(of: items.map(\.item), at: signed.length))
-    if items.isEmpty || empties { Messages.note(items.isEmpty ? "the trash is empty" : "these are gone for good") }
+    if items.isEmpty || empties {
+      Messages.note(items.isEmpty ? "the trash is empty" : "the listed items were permanently deleted")
+    }
   }
 }
 
@@ -59,7 +65,7 @@ struct UndeleteCommand: ParsableCommand {
   @Option(name: .customLong("as"), help: ArgumentHelp("Restore the model under this name.", valueName: "name"))
   var newName: String?
 
-  @Argument(help: "The model; with @ and a branch, tag or id, only the deletion that included this version.")
+  @Argument(help: "The model. With @ and a branch, tag or id, restore only the deletion that included that version.")
   var model: String
 
   func run() throws {
@@ -70,25 +76,31 @@ struct UndeleteCommand: ParsableCommand {
     do { undeletion = try Undeletion(of: all, as: newName, in: signed) } catch let obstacle as Undeletion.Obstacle {
       throw error(for: obstacle)
     } catch let failure as Publication.Failure {
-      throw ToolError(failure.toolError.status, failure.toolError.message, hint: "--as names another model")
+      throw ToolError(
+        failure.toolError.status, failure.toolError.message, hint: "pass --as NAME to restore under another model name")
     }
     let (target, items) = (undeletion.target, undeletion.deletions)
     let list = TrashList(try undeletion.carryOut(with: access), signed)
     if options.json { try list.write(options) }
-    if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
+    if !list.items.isEmpty { Messages.note("restored \(counted(try list.versionCount(), "version")) of \(target)") }
     if try access.read().hasTagsAgainstRule(target) {
-      Messages.note("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
+      Messages.note(
+        "restored versions that the retention rule would delete again are now "
+          + "protected by a tag \(RetentionRule.tagPrefix)ID")
     }
     guard list.items.count == items.count else {
       throw ToolError(
         .refused,
-        "not everything was restored: \(target) has other branches or tags of the same names by now, or has just changed",
+        "not everything was restored: the model \(target) now has other branches or "
+          + "tags with the same names, or was changed at the same time",
         hint:
-          "\(here: "hc-drive trash \(SafeText.word(all[0].name))") shows them, and \(here: "hc-drive tag --delete") frees a name"
+          "\(here: "hc-drive trash \(SafeText.word(all[0].name))") shows what is still in the trash, "
+          + "and \(here: "hc-drive tag --delete") deletes a conflicting branch or tag"
       )
     }
     if items.count < all.count {
-      Messages.note("other deletions of this name stay; \(here: "hc-drive trash") lists them")
+      Messages.note(
+        "the trash still contains other deletions with this model name; \(here: "hc-drive trash") lists them")
     }
   }
 
@@ -97,16 +109,18 @@ struct UndeleteCommand: ParsableCommand {
     return switch obstacle {
     case .unclearOrigin(let name):
       ToolError(
-        .refused, "these versions may belong to an earlier model with the name \(name)",
-        hint: again + " adds them to the model that you name")
+        .refused, "the deleted versions may belong to an earlier model that was also named \(name)",
+        hint: again + " restores the versions into the model NAME")
     case .nameTaken(let name):
-      ToolError(.refused, "there is another model \(name) by now", hint: again + " brings it back under a free name")
+      ToolError(
+        .refused, "another model named \(name) now exists",
+        hint: again + " restores the deleted model under an unused name")
     case .noModel(let name, let deletedModel):
       ToolError(
-        .refused, "these are single versions, and there is no model \(name)",
+        .refused, "the versions were deleted individually, and there is no model \(name) to restore them into",
         hint: deletedModel.map {
-          "the model comes first: " + QuotedCommand.aimingAll(in: $0.remedy, at: .here)
-        } ?? again + " adds them to another model")
+          "restore their model first: " + QuotedCommand.aimingAll(in: $0.remedy, at: .here)
+        } ?? again + " restores the versions into another model")
     }
   }
 }
@@ -116,7 +130,9 @@ extension SignedRegistry {
   fileprivate func requireTrash(_ text: String, evenIfTaken: Bool = false) throws -> [TrashOwners.Deletion] {
     let items = try deletions(naming: text, evenIfTaken: evenIfTaken)
     guard items.isEmpty else { return items }
-    throw ToolError(.negative, "the trash has nothing of \(text)", hint: "\(here: "hc-drive trash") lists what it has")
+    throw ToolError(
+      .negative, "the trash contains no version of \(text)",
+      hint: "\(here: "hc-drive trash") lists the contents of the trash")
   }
 }
 

@@ -23,30 +23,33 @@ struct VerifyCommand: ParsableCommand {
 
   func validate() throws {
     guard folder == nil else {
-      if version.version != nil { throw ValidationError("--at names no version of a model: write model:NAME@VERSION") }
+      if version.version != nil {
+        throw ValidationError("--at cannot select a version of a model; write model:NAME@VERSION instead")
+      }
       return
     }
     if options.json || !(peers.peers + peers.servers).isEmpty || peers.view != nil
       || !(choice.excluded + choice.included).isEmpty
     {
-      throw ValidationError("--json, --peer, --server, --view, --exclude and --include need a folder to compare")
+      throw ValidationError(
+        "--json, --peer, --server, --view, --exclude and --include can be used only when comparing a folder")
     }
     if peers.registry.base != nil || proof.source != nil || proof.target != nil {
-      throw ValidationError("--base, --proof and --save-proof need a folder to compare")
+      throw ValidationError("--base, --proof and --save-proof can be used only when comparing a folder")
     }
   }
 
   private func compare(_ folder: String) throws {
     guard case .model(let text) = drive.drive.target else {
       throw ToolError(
-        .usage, "only a version of a model is compared with a folder: write model:NAME",
-        hint: "\(here: "hc-drive get --dry-run --delete DRIVE -o FOLDER") says what differs from any drive")
+        .usage, "a folder can be compared only with a version of a model; write model:NAME",
+        hint: "\(here: "hc-drive get --dry-run --delete DRIVE -o FOLDER") shows how a folder differs from any drive")
     }
     let model = try ModelLookup(text: text, location: drive.location, peers: peers.completed(for: drive.drive)).find(
       proof)
     guard let pinned = model.pinned else {
       throw ToolError(
-        .negative, "there are no hashes to check the files of \(model.name) against: it has no version",
+        .negative, "cannot check the files of \(model.name): the model has no version, so there are no signed hashes",
         hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(model.name), at: .here))
     }
     try FolderCheck(pinned: pinned, folder: folder, choice: choice).run(options)
@@ -60,8 +63,8 @@ struct VerifyCommand: ParsableCommand {
       guard audit.isSound else {
         try? open.warnOfLostFiles()
         throw ToolError(
-          .integrity, "blocks of the \(name) are damaged",
-          hint: "\(here: "hc-log verify") names them; peers can send them again"
+          .integrity, "some blocks of the drive's \(name) are damaged",
+          hint: "\(here: "hc-log verify") lists the damaged blocks; peers can send them again"
         )
       }
     }

@@ -86,7 +86,8 @@ final class FileReader {
   private func checkUnchanged() throws {
     guard status.isRegular, FileStamp(try Self.status(descriptor, path)) != stamp else { return }
     throw ToolError(
-      .temporary, "\(path) changed while it was read", hint: "run it again, or leave it out with --exclude")
+      .temporary, "\(path) changed while it was being read",
+      hint: "run the command again, or skip the file with --exclude")
   }
 }
 

@@ -37,12 +37,12 @@ struct DriveLinks {
   func text(of link: String, at path: DrivePath) throws -> String {
     let text = Self.relative(link, at: path)
     guard !link.utf8.contains(0), link.utf8.count <= DrivePath.byteLimit else {
-      throw ToolError(.refused, "the link \(path) is not written: its target is not a valid path on a disk")
+      throw ToolError(.refused, "cannot create the link \(path): its target is not a valid path on a disk")
     }
     let place = try path.destination(of: text) { try planned[$0] ?? target.root?.link($0.relative) }
     guard let place else {
       throw ToolError(
-        .refused, "the link \(path) is not written: it leads out of the drive, to \(link)",
+        .refused, "refusing to create the link \(path): it points outside the drive, to \(link)",
         hint: "create the link yourself if you trust its target")
     }
     // After a name, `..` would lead somewhere else as soon as a later run makes that name a link.

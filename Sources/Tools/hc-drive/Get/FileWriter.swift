@@ -64,17 +64,18 @@ final class FileWriter {
 
   static func folderError(_ file: DrivePath, _ target: FolderTarget) -> ToolError {
     ToolError(
-      .refused, "\(file) cannot be written: it is a folder in \(target.path)",
+      .refused, "cannot write the file \(file): a folder with that name exists in \(target.path)",
       hint: target.deletes
-        ? "remove it: it has files that are excluded, or that the drive has too"
-        : "remove it, or use --delete if the drive does not have its files")
+        ? "remove that folder yourself; --delete keeps it, because it contains "
+          + "files that are excluded or are also in the drive"
+        : "remove that folder, or pass --delete if its files are not in the drive")
   }
 
   // MARK: Comparing
 
   private func write(_ file: DriveFile, _ large: LargeFiles?) throws {
     if let problem = FolderTarget.problem(file.path) {
-      throw ToolError(.refused, "\(file.path) cannot be a file on a disk: \(problem)")
+      throw ToolError(.refused, "cannot write \(file.path), because the path is invalid on a disk: \(problem)")
     }
     // A drive can have a file and a folder of one name.
     if waiting.contains(where: { file.path.isBelow($0.step.path) }) { try commit() }
@@ -122,7 +123,7 @@ final class FileWriter {
     guard let other = written[FileIdentity(status)], other != path else { return }
     throw ToolError(
       .refused, "\(path) cannot be written beside \(other): this file system treats the two names as the same",
-      hint: "get them one after the other into different folders")
+      hint: "download the two files separately, into different folders")
   }
 
   // MARK: Writing

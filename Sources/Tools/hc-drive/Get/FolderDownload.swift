@@ -25,7 +25,8 @@ struct FolderDownload {
       try deleting.run()
     }
     for file in result.damaged {
-      Messages.warning("blocks of \(file.path) are damaged here\(open.hasPeers ? ", and are fetched again" : "")")
+      Messages.warning(
+        "blocks of \(file.path) are damaged in this store\(open.hasPeers ? ", and will be fetched again" : "")")
     }
     if open.hasPeers, !result.damaged.isEmpty {
       for file in result.damaged { try open.forgetDamage(in: file) }
@@ -62,8 +63,10 @@ struct FolderDownload {
     let rest = missing.count > 1 ? " and others" : ""
     return ToolError(
       .negative,
-      "\(missing.count) of \(counted(files.count, "file")) \(verb) not complete here: \(missing[0].path)\(rest)",
+      "\(missing.count) of \(counted(files.count, "file")) \(verb) "
+        + "incomplete in this store: \(missing[0].path)\(rest)",
       hint: failure != nil
-        ? "the peers do not have the rest; another --peer may" : "--peer KEY@ADDRESS fetches the rest from a peer")
+        ? "the peers do not have the missing data; try another --peer"
+        : "pass --peer KEY@ADDRESS to fetch the missing data from a peer")
   }
 }

@@ -40,7 +40,9 @@ final class FolderTarget {
   static func problem(_ file: DrivePath) -> String? {
     if file.bytes.count > DrivePath.byteLimit { return "it has more than \(DrivePath.byteLimit) bytes" }
     if String(validating: file.bytes, as: UTF8.self) == nil { return "it is not UTF-8" }
-    return file.diskProblem ?? (file.parts.contains { $0.starts(with: partName.utf8) } ? "it is kept for parts" : nil)
+    return file.diskProblem
+      ?? (file.parts.contains { $0.starts(with: partName.utf8) }
+        ? "it uses a name that is reserved for partial downloads" : nil)
   }
 
   // MARK: Opening
@@ -56,8 +58,8 @@ final class FolderTarget {
     guard try found.folder.status(next) != nil else { return nil }
     throw ToolError(
       .refused, "\(file) cannot be written: \(next) is not a folder in \(path)",
-      hint: "a link or a file has that name; remove it"
-        + (deletes ? "" : ", or use --delete if the drive does not have it"))
+      hint: "remove the link or file that has that name"
+        + (deletes ? "" : ", or pass --delete if it is not in the drive"))
   }
 
   /// Opens a folder, or else the nearest one above it that is there.
@@ -115,7 +117,7 @@ final class FolderTarget {
           if withAnyName {
             found.append(member)
           } else {
-            Messages.warning("\(root.place(member)) stays, since no drive can have that name")
+            Messages.warning("not removing \(root.place(member)), because its name is not valid in a drive")
           }
           continue
         }

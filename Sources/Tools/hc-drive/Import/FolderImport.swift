@@ -84,8 +84,9 @@ struct FolderImport: ContentKeeper {
     guard try old.isEqual(to: reader, onRead: source.didRead) else {
       guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
       throw ToolError(
-        .integrity, "\(reader.path) has other bytes than before, though nothing has written to it",
-        hint: "put a good copy in its place, or touch the file to import it as it is")
+        .integrity,
+        "the file \(reader.path) may be corrupt: its contents have changed, although nothing has written to it",
+        hint: "replace the file with a good copy, or touch the file to import it as it is")
     }
     guard !isRight, let contents else { return true }
     guard let blockSize = try old.blockByteCount() else { return try isInStore(old) }
@@ -163,8 +164,8 @@ struct FolderImport: ContentKeeper {
     try DiskSpace.require(
       large + small - min(small, contents.unlisted.byteCount()), in: folder.store,
       hints: [spaceHint()].compactMap(\.self) + [
-        "\(here: "hc-drive free DRIVE") deletes what only earlier versions or interrupted imports need"
-          + (inPlace ? "" : "; --in-place needs no room for files of 64 MiB or more")
+        "\(here: "hc-drive free DRIVE") frees the space that only earlier versions or interrupted imports use"
+          + (inPlace ? "" : "; with --in-place, files of 64 MiB or more need no copy in the store")
       ])
   }
 }

@@ -25,7 +25,7 @@ final class FolderSource: MirrorSource {
   private var progress = Progress("imported", unit: .bytes)
 
   /// Finds out whether a path is a folder, before any work is done.
-  static func check(_ path: String, hint: String = "the folder comes first, then the drive") throws(ToolError) {
+  static func check(_ path: String, hint: String = "give the folder first, then the drive") throws(ToolError) {
     var status = stat()
     guard stat(path, &status) == 0 else {
       throw .system("cannot read the folder \(path)", errno, hint: hint)
@@ -50,7 +50,7 @@ final class FolderSource: MirrorSource {
   func sourceFiles(in folder: DrivePath) throws -> [SourceFile] {
     // A folder that was removed as a whole looks like one whose files were.
     guard FileIdentity(path: root.path) == (try root.status(".")).map(FileIdentity.init) else {
-      throw ToolError(.temporary, "\(root.path) was moved or removed while it was read")
+      throw ToolError(.temporary, "\(root.path) was moved or removed while it was being read")
     }
     return files.values.filter { $0.path.isBelow(folder) }.sorted { $0.path < $1.path }
   }
@@ -80,7 +80,9 @@ final class FolderSource: MirrorSource {
     let place = root.place(folder)
     try Self.refuseStore(place)
     if let identity, !openFolders.insert(identity).inserted {
-      throw ToolError(.usage, "\(place) leads to a folder that contains it", hint: "--exclude leaves it out")
+      throw ToolError(
+        .usage, "symbolic link loop: \(place) points to a folder that contains it", hint: "skip the link with --exclude"
+      )
     }
     defer { if let identity { openFolders.remove(identity) } }
     guard let names = try root.names(in: folder, followsLink: followsLinks) else { return _ = vanished.insert(folder) }
@@ -91,14 +93,15 @@ final class FolderSource: MirrorSource {
   private static func refuseStore(_ folder: String) throws(ToolError) {
     guard OutputGuard.isStore(folder) else { return }
     throw ToolError(
-      .refused, "\(folder) is a store, whose secret keys would be in the drive", hint: "keep the store elsewhere")
+      .refused, "the folder \(folder) is a store, and its secret keys must not be copied into a drive",
+      hint: "keep the store outside the folder that you import or publish")
   }
 
   /// The status of the file or folder that a link leads to.
   private func follow(_ link: String) throws(ToolError) -> stat {
     var status = stat()
     guard stat(link, &status) == 0, var place = FullPath.resolve(link)?[...] else {
-      throw .system("cannot follow the link \(link)", errno, hint: "--exclude leaves it out")
+      throw .system("cannot follow the link \(link)", errno, hint: "skip the link with --exclude")
     }
     // The secret keys lie two levels below the folder of a store.
     for _ in 0..<2 {
@@ -117,16 +120,17 @@ final class FolderSource: MirrorSource {
     guard path.bytes.count <= DrivePath.byteLimit else {
       throw ToolError(
         .usage, "a path in \(root.path)/\(path.parts[0].text) has more than \(DrivePath.byteLimit) bytes",
-        hint: "--exclude leaves it out")
+        hint: "skip that path with --exclude")
     }
     guard String(validating: name, as: UTF8.self) != nil, !name.contains(UInt8(ascii: "\\")) else {
       throw ToolError(
-        .usage, "\(root.place(path)) cannot be in a drive", hint: "names are UTF-8 without backslashes: rename it")
+        .usage, "the name of \(root.place(path)) is not valid in a drive",
+        hint: "rename the file or folder: names must be UTF-8 without backslashes")
     }
     guard files.count < Self.fileLimit else {
       throw ToolError(
-        .usage, "\(root.path) has more than \(Self.fileLimit) files, which one import can take",
-        hint: "--exclude leaves some out, for a later import")
+        .usage, "the folder \(root.path) has more than \(Self.fileLimit) files, which is the limit for one import",
+        hint: "skip some files with --exclude, and import them later")
     }
   }
 

@@ -15,7 +15,7 @@ struct FolderCheck {
 
   /// Prints what differs: `~` a changed file, `-` a missing one, `+` one that the version does not have.
   func run(_ options: OutputOptions) throws {
-    try FolderSource.check(folder, hint: "the model comes first, then the folder")
+    try FolderSource.check(folder, hint: "give the model first, then the folder")
     let (target, exclusions) = (try FolderTarget(folder, isChanging: false), Exclusions(choice, in: folder))
     var progress = Progress("checked", total: pinned.version.byteCount, unit: .bytes)
     var (steps, known, count) = ([(MirrorStep.Kind, DrivePath)](), Set<DrivePath>(), 0)
@@ -41,12 +41,13 @@ struct FolderCheck {
         : output.line("\(kind.sign) \(SafeText.line("\(path)"))")
     }
     if steps.isEmpty, !options.json {
-      try output.line(SafeText.line("\(counted(count, "file")) checked, all as in \(pinned.text)"))
+      try output.line(SafeText.line("\(counted(count, "file")) checked, all match \(pinned.text)"))
     }
     try output.flush()
     guard !steps.isEmpty else { return }
     throw ToolError(
-      .negative, "\(folder) is not \(pinned.text): \(counted(steps.count, "file differs", "files differ"))")
+      .negative,
+      "the folder \(folder) does not match \(pinned.text): \(counted(steps.count, "file differs", "files differ"))")
   }
 
   /// Whether a file may be run does not count: many disks and archives lose that.

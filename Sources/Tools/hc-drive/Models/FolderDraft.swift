@@ -44,7 +44,9 @@ struct FolderDraft {
     _ = try mirror.run(deletes: true)
     try mirror.finish()
     if let first = source.vanished.min() {
-      throw ToolError(.temporary, "\(folder)\(first) vanished meanwhile, so nothing is published", hint: "run it again")
+      throw ToolError(
+        .temporary, "nothing was published, because \(folder)\(first) vanished while the folder was being read",
+        hint: "run the command again")
     }
   }
 

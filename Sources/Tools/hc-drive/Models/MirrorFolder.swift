@@ -29,7 +29,7 @@ final class MirrorFolder: Sendable {
     // Root must not write and delete where the store's owner can put links.
     if stat(place[0], &status) != 0 || status.st_uid != geteuid() {
       guard let home = System.environment("HOME") else {
-        throw ToolError(.usage, "the store is another user's, and HOME is not set")
+        throw ToolError(.usage, "no place for the download: the store belongs to another user, and HOME is not set")
       }
       place = [home, ".cache", "hypertools"]
     }
@@ -65,7 +65,9 @@ final class MirrorFolder: Sendable {
     }
     if let spare = Room.spare(root), needed > spare {
       throw ToolError(
-        .localIO, "the files need \(sizeText(needed)) in \(root), and its disk can spare \(sizeText(spare))",
+        .localIO,
+        "not enough disk space in \(root): the files need "
+          + "\(sizeText(needed)), but only \(sizeText(spare)) can be used",
         hint: "free some space, or leave files out with --exclude")
     }
     var progress = Progress(

@@ -35,7 +35,8 @@ struct FoundModel {
       Messages.warning("not all files were fetched from the upstream. \(version.message)")
     }
     guard pinned == nil else { return }
-    Messages.warning("nothing pins these files: \(name) has no version, so the owner of its drive can change them")
+    Messages.warning(
+      "the model \(name) has no version, so its files are not fixed: the owner of its drive can change them")
   }
 }
 
@@ -84,7 +85,7 @@ struct ModelLookup {
       if let asked, let nodes { return try ask(asked, over: nodes) }
       throw ToolError(
         .negative, "the store holds no registry in which to look up \(text)",
-        hints: ["--store names another store", "--peer KEY@ADDRESS asks a node of the registry"])
+        hints: ["pass --store to use another store", "pass --peer KEY@ADDRESS to ask a node of the registry"])
     }
     if case let other = try member.current({ try $0.records.definition() }), !other.isRegistry {
       if let asked, let nodes { return try ask(asked, over: nodes) }
@@ -101,7 +102,7 @@ struct ModelLookup {
     {
       return try ask(asked, over: nodes)
     }
-    if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
+    if isOld { Messages.warning("the node of this store is not running, so the model's branches may be stale") }
     let removed = (try? member.current { try $0.members().filter(\.member.isRemoved).map(\.key) }) ?? []
     return try require(in: registry, ignoring: removed + [member.node.localKey].compactMap(\.self))
   }
@@ -113,7 +114,7 @@ struct ModelLookup {
       let proof = try remote.map(ProofFile.init)
         ?? (peers?.peers.isEmpty == true ? member?.current(ProofFile.init) : nil)
     else {
-      throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
+      throw ToolError(.usage, "--save-proof requires either the store of a node or --base")
     }
     let model = try require(in: SignedRegistry(proof))
     // Whoever checks the proof may name the version by its id.
@@ -155,7 +156,7 @@ struct ModelLookup {
     }
     guard revision == nil else { throw try registry.noVersions(name) }
     if signed == nil {
-      Messages.warning("no majority has signed the entry \(name) yet: this is the word of one node")
+      Messages.warning("a majority has not signed the entry \(name) yet, so this answer relies on a single node")
     } else if unsigned?.driveKey != entry.driveKey {
       registry.warnIfBehind()
     }
@@ -165,7 +166,7 @@ struct ModelLookup {
   private func noRegistry(_ finding: String) -> ToolError {
     ToolError(
       .negative, "\(finding), which is not a registry, so it has no entry \(text)",
-      hint: "name the drive by its key, or a node of a registry with --peer KEY@ADDRESS")
+      hint: "specify the drive by its key, or pass --peer KEY@ADDRESS with a node of a registry")
   }
 
   private func ask(_ options: PeerOptions, over nodes: RemoteNodes) throws -> FoundModel {
@@ -212,8 +213,9 @@ struct ModelLookup {
     } catch  where client.connectionCount > 0 {
       throw ToolError(
         .temporary,
-        "\(client.place) does not say which drive \(text) has: \((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
-        hint: "--peer must name a node of the registry, which `rpc-serve` runs")
+        "cannot look up the drive of \(text) at \(client.place): "
+          + "\((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
+        hint: "--peer must be a node of the registry, that is, a server that runs `rpc-serve`")
     }
   }
 }

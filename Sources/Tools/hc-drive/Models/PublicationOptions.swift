@@ -71,7 +71,7 @@ extension Publisher {
     reporting name: String, _ options: Publication.Options, _ access: RegistryAccess, seen: SignedRegistry? = nil
   ) throws {
     try self.init(name, options, access, seen: seen)
-    onRefusal = { Messages.warning("\($0) cannot keep it: \($1)") }
+    onRefusal = { Messages.warning("\($0) cannot store the version's files: \($1)") }
     var progress: Progress?
     onWait = { count in
       if progress == nil { progress = Progress("copied", unit: .bytes) }
@@ -101,9 +101,11 @@ extension Publisher {
 
   private static func describe(_ open: OpenDrive) throws -> ModelVersion {
     let paths = try open.drive.files().collect().map(\.path)
-    guard !paths.isEmpty else { throw ToolError(.refused, "a version needs files, and there are none") }
+    guard !paths.isEmpty else { throw ToolError(.refused, "cannot publish a version without files") }
     for path in paths {
-      try FolderTarget.problem(path).map { throw ToolError(.refused, "\(path) cannot be a file of a version: \($0)") }
+      try FolderTarget.problem(path).map {
+        throw ToolError(.refused, "the path \(path) is not allowed in a version: \($0)")
+      }
     }
     var progress = Progress("hashed", unit: .bytes)
     return try ModelVersion(open.drive) { file, content in

@@ -26,7 +26,7 @@ struct RegistryOptions: ParsableArguments {
     }
     guard let member else {
       throw ToolError(
-        .usage, "no node of a registry is named, and the store holds none",
+        .usage, "no registry to use: no node was specified, and the store does not hold a registry",
         hint: "use --server KEY@ADDRESS or HYPERTOOLS_SERVER, or --store with the store of a node")
     }
     guard case let definition = try member.current({ try $0.records.definition() }), !definition.isRegistry else {

@@ -48,22 +48,25 @@ struct Suspects {
       paths.prefix(5).map { "\($0)" }.joined(separator: ", ") + (paths.count > 5 ? " and \(paths.count - 5) more" : "")
     }
     if let first = secrets.first {
-      Messages.warning("all readers get these files, which may hold secrets: \(list(secrets))")
+      Messages.warning(
+        "these files may contain secrets, and every reader of the model can download them: \(list(secrets))")
       Messages.hint(
-        "publish with --exclude \(SafeText.word(first.nameText)), and \(here: "hc-drive delete") this version; --include ends this warning"
+        "publish again with --exclude \(SafeText.word(first.nameText)), and remove this version "
+          + "with \(here: "hc-drive delete"); or silence this warning with --include"
       )
     }
     if !ignored.isEmpty {
-      Messages.warning("all readers get these files, though a .gitignore names them: \(list(ignored))")
+      Messages.warning("these files match a .gitignore, but are published for every reader: \(list(ignored))")
       Messages.hint(
-        "publish with --exclude, and \(here: "hc-drive delete") this version; --include of each ends this warning")
+        "publish again with --exclude, and remove this version with "
+          + "\(here: "hc-drive delete"); or silence this warning with --include for each file")
     }
     if !large.isEmpty {
       Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")
       Messages.hint("save the weights in shards, or let readers use \(here: "hc-drive get") or curl")
     }
     if !pointers.isEmpty {
-      Messages.warning("these files are pointers of git-lfs, not what they stand for: \(list(pointers))")
+      Messages.warning("these files are git-lfs pointers, not the real contents: \(list(pointers))")
       Messages.hint("run `git lfs pull` in the folder, and publish again")
     }
   }

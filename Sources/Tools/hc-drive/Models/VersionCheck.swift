@@ -54,7 +54,8 @@ struct VersionCheck {
     if try !pin.isComparable(with: log) { try open.fetch([pin.length - 1..<pin.length]) }
     guard try pin.isComparable(with: log) else {
       throw ToolError(
-        .negative, "the store has too little of \(pinned.text) to check it", hint: "--peer KEY@ADDRESS fetches the rest"
+        .negative, "cannot check \(pinned.text), because the store does not hold all of its data",
+        hint: "pass --peer KEY@ADDRESS to fetch the missing data"
       )
     }
     try Self.naming(pinned) { try pin.check(log) }
@@ -63,8 +64,9 @@ struct VersionCheck {
   private static func naming<R>(_ pinned: FoundModel.Pinned, _ body: () throws -> R) throws -> R {
     do { return try body() } catch let mismatch as VersionMismatch {
       throw ToolError(
-        .integrity, "these are not the files of \(pinned.text): \(mismatch)",
-        hint: "the owner of the drive may have rewritten it; a new --store gets the version from the nodes")
+        .integrity, "the drive's files do not match the signed version \(pinned.text): \(mismatch)",
+        hint: "the owner of the drive may have rewritten it; pass a new, empty "
+          + "--store to fetch the version from the nodes")
     }
   }
 }

@@ -6,7 +6,10 @@ import ToolKit
 extension SignedRegistry {
   /// Says that the answer may be old.
   func warnIfBehind() {
-    if isBehind { Messages.warning("the node has changes that no majority has signed yet: this is the signed state") }
+    if isBehind {
+      Messages.warning(
+        "using the signed state, which lacks the node's newest changes, because a majority has not signed them yet")
+    }
   }
 
   /// Says when the entry has been given another drive since `main` moved last.
@@ -15,7 +18,8 @@ extension SignedRegistry {
       try entry.driveKey != version(name, main.id).drive, try !notes.isFixedList(entry.driveKey)
     else { return }
     Messages.warning(
-      "the entry \(name) names another drive than its branch main: \(KeyIdentifier.encode(entry.driveKey))")
+      "the entry \(name) refers to the drive "
+        + "\(KeyIdentifier.encode(entry.driveKey)), but the model's branch main uses a different drive")
     Messages.hint(QuotedCommand.aimingAll(in: Self.pinning(name), at: .here))
   }
 }

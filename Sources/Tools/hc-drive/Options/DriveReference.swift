@@ -73,9 +73,9 @@ struct DriveReference: ExpressibleByArgument, Hashable {
         if let key = try ShortKey(name)?.key(among: drives.map(\.log.key), of: "drives") { return key }
         let model = name.contains("/") ? ["if you mean a model, write \(SafeText.word("model:" + name))"] : []
         throw ToolError(
-          .negative, "no drive is called \(name)",
+          .negative, "the store has no drive named \(name)",
           hints: model + [
-            "\(here: "hc-drive create \(SafeText.word(name))") makes one",
+            "\(here: "hc-drive create \(SafeText.word(name))") creates the drive",
             "\(here: "hc-drive ls") lists the drives of the store",
           ])
       }

@@ -110,12 +110,12 @@ final class Exclusions {
   ///
   /// - Parameter deed: what happened to that.
   func tell(_ deed: String) {
-    for rule in rules where !rule.hasMatched { Messages.warning("\(rule.text) matches nothing") }
+    for rule in rules where !rule.hasMatched { Messages.warning("\(rule.text) matches no file") }
     for name in Self.privateNames {
       let paths = privatePaths.filter { $0.nameText == name }
       guard let first = paths.min() else { continue }
       let more = paths.count > 1 ? " and \(paths.count - 1) more of that name" : ""
-      Messages.note("\(deed) \(first)\(more); --include \(name) changes that")
+      Messages.note("\(deed) \(first)\(more); pass --include \(name) to include such files")
     }
   }
 }

@@ -17,14 +17,14 @@ struct PeerOptions: ParsableArguments {
   @Option(
     name: .customLong("peer"),
     help: ArgumentHelp(
-      "Fetch what is missing from this peer: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "peer"),
+      "Fetch missing data from this peer: KEY@HOST:PORT, or only KEY if you use a DHT; repeatable.", valueName: "peer"),
     transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []
 
   @Option(
     name: .customLong("server"),
     help: ArgumentHelp(
-      "Use this node of the registry: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "node"),
+      "Use this node of the registry: KEY@HOST:PORT, or only KEY if you use a DHT; repeatable.", valueName: "node"),
     transform: ServerArgument.parseAddress)
   var servers: [ServerArgument] = []
 
@@ -44,7 +44,7 @@ struct PeerOptions: ParsableArguments {
 
   func validate() throws {
     if registry.base != nil, view != nil {
-      throw ValidationError("--base finds the view by itself, so leave out --view")
+      throw ValidationError("--view cannot be used with --base, which determines the view automatically")
     }
     guard registry.base == nil else { return }
     try ServerArgument.requireKeys(peers, option: "--peer")
@@ -62,7 +62,8 @@ struct PeerOptions: ParsableArguments {
     if nodes.isEmpty, try dht.nodes().isEmpty { nodes = try ServerArgument.list(in: Settings()) }
     guard try !nodes.isEmpty || !dht.nodes().isEmpty else {
       throw ToolError(
-        .usage, "no node of the registry is named", hint: "--peer HOST:PORT names one, and --dht NODES finds them")
+        .usage, "no node of the registry was specified",
+        hint: "pass --peer HOST:PORT to specify a node, or --dht NODES to find nodes")
     }
     return try RemoteRegistry(name, .init(nodes.map(\.peer), remote, awaitsSignatures: true))
   }

@@ -11,8 +11,8 @@ extension StoreLocation {
       throw ToolError.missingStore(
         path,
         hint:
-          "\(here: "hc-drive create NAME") makes one, and so does a download with --peer; --store or HYPERTOOLS_STORE names "
-          + "another")
+          "\(here: "hc-drive create NAME") or a download with --peer creates a store; to "
+          + "use another store, pass --store or set HYPERTOOLS_STORE")
     }
   }
 }

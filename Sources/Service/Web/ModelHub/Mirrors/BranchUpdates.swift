@@ -112,7 +112,8 @@ final class BranchUpdates: Sendable {
     for attempt in 1...Self.attemptCount {
       do { return try update(branch, from: start, to: new) } catch {
         let text =
-          "\(HubName.id(of: branch.name))@\(branch.revision) stays at \(start.short) for outages, since files of "
+          "if the upstream is down, \(HubName.id(of: branch.name))@\(branch.revision) is still "
+          + "served at the old commit \(start.short), because files of the new commit "
           + "\(new.commit.short) are missing: \(readerPool.problem(error).text)"
         let isOutage = (error as? UpstreamFailure)?.isOutage == true
         if attempt == 1 || !isOutage { readerPool.settings.warn(text) }
@@ -141,7 +142,7 @@ final class BranchUpdates: Sendable {
     if try source() != nil { throw Self.notKept }
   }
 
-  private static let notKept = HubError(507, "they were fetched, but could not be kept")
+  private static let notKept = HubError(507, "the files were fetched, but could not be stored")
 
   /// Gives branches the successors of files that reached a commit only after they had left it: from a
   /// download that was under way, or from a node that had not published them yet.

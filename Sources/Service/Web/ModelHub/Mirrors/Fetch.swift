@@ -161,7 +161,9 @@ final class Fetch: Sendable {
     defer { try? input?.close() }
     while !rest.isEmpty {
       let now = try wait(for: rest, rest == wanted ? checkClient : nil)
-      guard let file = now.file else { throw HubError(500, "a fetch has no file") }
+      guard let file = now.file else {
+        throw HubError(500, "internal error: the download from the upstream has no local file")
+      }
       if !now.wasRead {
         try state.change {
           $0.wasRead = true
@@ -173,7 +175,7 @@ final class Fetch: Sendable {
       let bytes = try StoreError.telling("read", file.path) {
         try input?.bytes(count, from: rest.lowerBound - range.lowerBound) ?? []
       }
-      guard bytes.count == count else { throw HubError(500, "\(file.path) has lost its end") }
+      guard bytes.count == count else { throw HubError(500, "the downloaded file \(file.path) is truncated") }
       try send(bytes[...])
       rest = rest.dropFirst(count)
     }

@@ -97,8 +97,8 @@ final class Fetches: Sendable {
     else {
       throw HubError(
         503,
-        "\(file.path) was not fetched from the upstream \(commit.snapshot.source), and this node may not fetch it; "
-          + "`hc-drive mirror` does")
+        "\(file.path) has not been fetched from the upstream \(commit.snapshot.source), and this "
+          + "node is not allowed to fetch it; `hc-drive mirror` fetches the file")
     }
     try upstream.check(commit.name, isRestricted: commit.snapshot.isRestricted)
     return upstream
@@ -202,6 +202,6 @@ final class Fetches: Sendable {
 
 extension HubError {
   static func busy(seconds: UInt64) -> Self {
-    .limit("too many requests wait for the upstream at this node", seconds: seconds)
+    .limit("too many requests at this node are waiting for the upstream", seconds: seconds)
   }
 }

@@ -80,7 +80,8 @@ final class Lookups: Sendable {
       ?? list(key.name, information, upstream.hub, for: lookup)
     if information.contradicts(snapshot) {
       readerPool.settings.warn(
-        "the upstream now names other files for \(key.name)@\(snapshot.commit); the first list stays")
+        "the upstream now lists different files for "
+          + "\(key.name)@\(snapshot.commit); keeping the list that was fetched first")
     }
     if let span = try updates.delay(key, movingTo: snapshot) {
       return Answer(commit: snapshot.commit, aheadMilliseconds: span)
@@ -108,7 +109,7 @@ final class Lookups: Sendable {
     switch result {
     case .success(let snapshot): writer.add(name, snapshot, as: key.revision)
     // Its clients may have had early answers, so that none waits for this error.
-    case .failure(let error): readerPool.settings.warn("\(name) is not mirrored: \(readerPool.problem(error).text)")
+    case .failure(let error): readerPool.settings.warn("cannot mirror \(name): \(readerPool.problem(error).text)")
     }
     downloads.withLock { $0[key] = nil }
     download.end(result)

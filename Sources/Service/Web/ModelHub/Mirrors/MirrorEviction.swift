@@ -111,7 +111,7 @@ struct MirrorEviction {
         _ = try access.prune(name, Array(Set(going.map(\.id))))
       }
       for commit in going.compactMap({ Mirror.commit(ofBranch: $0.name) }) {
-        warn("\(name)@\(commit.short) is dropped, to stay within --upstream-keep")
+        warn("evicted the mirrored commit \(name)@\(commit.short), to stay within --upstream-keep")
       }
     }
   }

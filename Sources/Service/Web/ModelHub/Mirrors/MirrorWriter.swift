@@ -106,8 +106,8 @@ final class MirrorWriter: Sendable {
     }
     throw HubError(
       507,
-      "there is no room for \(file.path): this commit and those with a tag or a branch set by hand may take "
-        + "\(sizeText(upstream.byteCount)), which `rpc-serve --upstream-keep` sets")
+      "no room for \(file.path): this commit, together with the mirrored commits that have a tag or a branch "
+        + "set by hand, would exceed \(sizeText(upstream.byteCount)), the limit of `rpc-serve --upstream-keep`")
   }
 
   func add(_ name: String, _ snapshot: HubSnapshot, as revision: String) {
@@ -165,7 +165,8 @@ final class MirrorWriter: Sendable {
     state.change { $0.isEnding = true }
     let rest = state.wait(milliseconds: milliseconds) { $0.pending.values.allSatisfy { $0.failure != nil } }
     for name in Set(rest.pending.keys.map(\.name) + rest.unlisted.keys.map(\.name)) {
-      readerPool.settings.warn("the newest files of \(name) are not signed, and must be fetched again")
+      readerPool.settings.warn(
+        "the newest mirrored files of \(name) were not signed before the shutdown, and must be fetched again")
     }
   }
 
@@ -192,7 +193,7 @@ final class MirrorWriter: Sendable {
         let problem = error as? HubError ?? readerPool.settings.explain(error)
         if problem.text != pending.failure {
           readerPool.settings.warn(
-            "what was fetched of \(key.name) is not kept\(problem.status == 400 ? "" : " yet"): \(problem.text)")
+            "the fetched files of \(key.name) are not stored\(problem.status == 400 ? "" : " yet"): \(problem.text)")
         }
         if problem.status == 400 { uploads.release(Set(pending.files.values.map(\.hash))) }
         state.change { state in
@@ -310,7 +311,9 @@ final class MirrorWriter: Sendable {
     state.change { $0.probes[key] = (isLost, TransportLoop.now + TimeScale.scaled(UInt64(60_000))) }
     guard isLost == nil else { return true }
     let cause = if case .failure(let error) = result { error.text } else { "the upstream does not answer" }
-    let text = "\(key.name)@\(key.commit.short) stays beyond --upstream-keep, since it may be lost: \(cause)"
+    let text =
+      "keeping \(key.name)@\(key.commit.short) beyond the --upstream-keep limit, "
+      + "because the upstream may no longer have that commit: \(cause)"
     readerPool.settings.warn(text)
     UpstreamNote.full.leave(text, in: readerPool.settings.directory)
     return nil
@@ -325,8 +328,10 @@ final class MirrorWriter: Sendable {
       return true
     }
     let text =
-      "files of \(HubName.id(of: key.name)) are served but not kept: --upstream-keep is filled by what the upstream has lost, "
-      + "such as \(room.lostNames.sorted().prefix(3).joined(separator: ", ")); raise it, or delete some of that"
+      "files of \(HubName.id(of: key.name)) are served but not stored: the --upstream-keep limit is used "
+      + "up by mirrors that the upstream no longer has, such as "
+      + "\(room.lostNames.sorted().prefix(3).joined(separator: ", ")); raise the limit, or delete some of those "
+      + "mirrors"
     if state.change({ exchange(&$0.shortage, with: text) }) != text { readerPool.settings.warn(text) }
     UpstreamNote.full.leave(text, in: readerPool.settings.directory)
     return false
@@ -338,7 +343,8 @@ final class MirrorWriter: Sendable {
       state.change { $0.taggedByteCounts = room.taggedByteCounts }
       try room.drop(readerPool.ownAccess(), warn: readerPool.settings.warn)
     } catch {
-      readerPool.settings.warn("old mirrors stay beyond --upstream-keep: \(readerPool.settings.explain(error).text)")
+      readerPool.settings.warn(
+        "cannot evict old mirrors to stay within --upstream-keep: \(readerPool.settings.explain(error).text)")
     }
   }
 }

@@ -175,7 +175,8 @@ final class Mirrors: Sendable {
     }
     guard let current else { throw failure }
     let time = timeText(milliseconds: min(current.snapshot.time, now))
-    let text = "\(HubName.id(of: key.name))@\(key.revision) is served as it was fetched at \(time): \(failure.text)"
+    let text =
+      "serving the cached copy of \(HubName.id(of: key.name))@\(key.revision), fetched at \(time): \(failure.text)"
     request.transfer.fields["X-Upstream-Age"] = "\((now - min(now, current.snapshot.time)) / 1_000)"
     request.warn(text)
     if lookup == nil {

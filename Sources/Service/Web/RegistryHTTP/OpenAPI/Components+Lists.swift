@@ -13,11 +13,11 @@ extension Components {
     let page = named("\(isEntries ? "entries" : collection.name) page") { [self] in
       let next = isEntries ? JSONSchema.either([JSONSchema.text, cursor]) : cursor
       return JSONSchema.object([(member, JSONSchema.array(record(collection))), ("next", next)], required: [member])
-        .described("Only a page without 'next' is the last one.")
+        .described("More pages follow as long as 'next' is present.")
     }
     let count = named("record count") { [self] in
       JSONSchema.object([("count", JSONSchema.count), ("next", cursor)], required: ["count"])
-        .described("With 'next', the count is not finished: add up the pages.")
+        .described("If 'next' is present, the count is partial: add up the counts of all pages.")
     }
     let plan = named("query plan") {
       let (flag, texts) = (JSONSchema.flag, JSONSchema.array(JSONSchema.text))
@@ -68,8 +68,11 @@ extension Components {
     named("\(collection.name) history") { [self] in
       let members = [
         ("changes", JSONSchema.array(change(collection))),
-        ("next", JSONSchema.count.described("Pass it as 'before' for older changes.")),
-        ("historyStart", JSONSchema.count.described("A compaction has kept only the last change before this block.")),
+        ("next", JSONSchema.count.described("Pass this value as 'before' to get older changes.")),
+        (
+          "historyStart",
+          JSONSchema.count.described("Of the changes before this block, a compaction has kept only the last one.")
+        ),
       ]
       return JSONSchema.object(members, required: ["changes"])
     }
@@ -87,12 +90,15 @@ extension Components {
         ("length", JSONSchema.count),
       ]
       return JSONSchema.object(members, required: ["op"]).described(
-        "The value of 'put' is the record, and that of 'del' its key. Only a feed has 'truncate', with a length.")
+        "For 'put', the value is the record; for 'del', it is the record's key. "
+          + "'truncate' occurs only in a feed, and has a length.")
     }
   }
 
   private var cursor: JSON {
-    named("page cursor") { ["type": "object", "description": "Pass it unchanged as 'after' for the next page."] }
+    named("page cursor") {
+      ["type": "object", "description": "Pass this value unchanged as 'after' to get the next page."]
+    }
   }
 
   private func queryMember(_ name: String, isEntries: Bool) -> JSON {

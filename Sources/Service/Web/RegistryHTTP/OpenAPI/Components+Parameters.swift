@@ -45,12 +45,16 @@ extension Components {
     case Resource.consistency:
       (
         named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) },
-        "The state to read: all that the node has, only what is signed, or a signed state that a majority confirms."
+        "The state to read: everything that the node has, only what is signed, or "
+          + "a signed state that a majority confirms as current."
       )
     case "limit":
-      (count, "The most items in a page: \(Query.defaultLimit) by default, and up to \(Query.maximumLimit).")
-    case "after": (text, "'next' of the last page.")
-    case "before": (count, "'next' of the last page.")
+      (
+        count,
+        "The maximum number of items in a page: \(Query.defaultLimit) by default, and up to \(Query.maximumLimit)."
+      )
+    case "after": (text, "The value of 'next' from the previous page.")
+    case "before": (count, "The value of 'next' from the previous page.")
     case "versions": (flag, "In a registry, adds the changes of versions, branches and tags.")
     case "since":
       (text, "The position after which the feed begins: the id of an event, the ETag of a list, '0' or 'now'.")
@@ -71,17 +75,22 @@ extension Components {
     case _ where RecordSelection.comparisons.contains(name):
       (text, "Several values for the comparison \(name), as a JSON object with the names of their fields.")
     case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
-    case "search": (text, "Words that a record must contain, in any case.")
-    case "after": (text, "'next' of the last page\(form.isEntries ? ": a name, or an object" : ",") as JSON text.")
-    case "reverse": (flag, "The last records first.")
-    case "at": (text, "Read an earlier state: the ETag of a list. It keeps all pages in one state.")
+    case "search": (text, "Words that a record must contain (case-insensitive).")
+    case "after":
+      (
+        text,
+        "The value of 'next' from the previous page\(form.isEntries ? ": a name, or an object" : ",") as JSON text."
+      )
+    case "reverse": (flag, "List the records in reverse order.")
+    case "at":
+      (text, "Read an earlier state, given as the ETag of a list. Use it to read all pages from the same state.")
     case "only.where": (text, "Conditions such as 'count>=2 and item=tea'.")
     case "only.count": (flag, "Answer with the number of records.")
-    case "only.plan": (flag, "Answer with the way in which the records would be found.")
+    case "only.plan": (flag, "Answer with the query plan, which shows how the records would be found.")
     case "only.values":
       (
         example(([collection.key] + collection.indexes.map(\.key)).map(\.[0].path)),
-        "Answer with the distinct values of this field, which is the first one of the key or of an index."
+        "Answer with the distinct values of this field, which must be the first field of the key or of an index."
       )
     case "by.field": (example(collection.fields.map(\.path)), "Sort by this field.")
     case "by.change": (flag, "Sort by the last change, the newest first.")

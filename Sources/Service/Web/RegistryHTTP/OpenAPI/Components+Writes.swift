@@ -53,7 +53,7 @@ extension Components {
           change(.delete, collection, "key", key(collection, .request)),
         ]
       }
-      let flag = JSONSchema.orNull(JSONSchema.flag).described("Whether the outcome has the stored records.")
+      let flag = JSONSchema.orNull(JSONSchema.flag).described("Whether the outcome includes the stored records.")
       return JSONSchema.closedObject(
         [("changes", JSONSchema.array(JSONSchema.either(changes))), (WrittenRecords.flag, flag)], required: ["changes"])
     }

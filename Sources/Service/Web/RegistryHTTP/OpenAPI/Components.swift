@@ -49,7 +49,7 @@ final class Components {
       JSONSchema.closedObject(
         [("writer", TypeSchemas.key(.request)), ("length", JSONSchema.count.with("minimum", 1))],
         required: ["writer", "length"]
-      ).described("Names a stored write, so that any node can tell its outcome.")
+      ).described("Identifies a stored write, so that you can ask any node for the write's outcome.")
     }
   }
 }

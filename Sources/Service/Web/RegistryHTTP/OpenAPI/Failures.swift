@@ -18,12 +18,14 @@ enum Failures {
 
   static func responses(_ components: Components) -> JSON {
     let error = components.named("api error") {
-      let code = JSONSchema.text.described("Says what has failed. Later releases and commands may have further codes.")
+      let code = JSONSchema.text.described(
+        "Identifies the kind of failure. Later releases and external commands may use additional codes.")
       return JSONSchema.object([("error", JSONSchema.text), ("code", code)], required: ["error", "code"])
     }
     let responses = statuses.map { status -> (String, JSON) in
       let codes = FailureCode.allCases.filter { $0.httpStatus == status.rawValue }.map(\.rawValue)
-      let text = meaning(of: status) + (codes.isEmpty ? "" : " Among its codes: \(codes.joined(separator: ", ")).")
+      let text =
+        meaning(of: status) + (codes.isEmpty ? "" : " Its error codes include: \(codes.joined(separator: ", ")).")
       let headers: [Header] = status == .unavailable ? [.retryAfter] : status == .gatewayTimeout ? [.link] : []
       return (name(of: status), Operation.response(text, error, headers: headers))
     }
@@ -34,18 +36,18 @@ enum Failures {
 
   private static func meaning(of status: HTTPStatus) -> String {
     switch status {
-    case .badRequest: "The request is wrong."
+    case .badRequest: "The request is invalid."
     case .unauthorized: "The request needs a token, or its token is unknown or has expired."
-    case .forbidden: "The token lacks the permission, or the request comes from a foreign page."
+    case .forbidden: "The token lacks the permission, or the request comes from a web page of another origin."
     case .notFound: "There is no such record, method or state."
     case .requestTimeout: "The request did not arrive in time."
     case .conflict: "The present state of the database does not allow the request."
     case .gone: "The node no longer has the state or the history that the request needs."
     case .preconditionFailed: "A condition does not hold."
     case .tooLarge, .targetTooLong, .fieldsTooLarge: "A part of the request is too large."
-    case .unsupportedMedia: "The body is compressed, or is a merge patch that some member may not know."
+    case .unsupportedMedia: "The body is compressed, or is a merge patch, which some member may not support."
     case .unavailable: "Try again later, or at another node."
-    case .gatewayTimeout: "The wait has ended. A write stays stored, so do not repeat it."
+    case .gatewayTimeout: "The request timed out. A write remains stored, so do not repeat it."
     default: "The node, a program or a command has failed."
     }
   }

@@ -20,18 +20,20 @@ enum Header: String {
   var text: String {
     switch self {
     case .ifMatch: "Write only if the record still has this ETag."
-    case .ifNoneMatch: "A read answers 304 if it has this ETag. With '*', a put writes only if there is no such record."
-    case .idempotencyKey: "A random text. The same write with the same key counts once, at any node."
+    case .ifNoneMatch:
+      "A read answers 304 if the result still has this ETag. With '*', a "
+        + "put writes only if the record does not exist."
+    case .idempotencyKey: "A random text. A write that is repeated with the same key is applied only once, at any node."
     case .prefer:
-      "'\(HTTPCallOptions.representation)' asks a write with 'wait=signed' for the records as it stored them."
-    case .lastEventID: "The id of the last event that the client has handled. It goes before 'since'."
-    case .tag: "Names the content of a record, or the state that a list shows."
+      "With '\(HTTPCallOptions.representation)', a write with 'wait=signed' returns the records as they were stored."
+    case .lastEventID: "The id of the last event that the client has handled. It takes precedence over 'since'."
+    case .tag: "Identifies the content of a record, or the state that a list shows."
     case .link: "The address of the next page, or of the outcome of a write."
     case .location: "The path of the new record, or of the outcome of a write."
     case .warning: "Says that a range compares text, although its bound looks like a number or a date."
     case .preferenceApplied: "Present if the answer has the records as the write stored them."
-    case .replayed: "'true' if the write came before with the same Idempotency-Key."
-    case .expectedOutcome: "'refused' if the records of this node refuse the write."
+    case .replayed: "'true' if the same write was already received with the same Idempotency-Key."
+    case .expectedOutcome: "'refused' if the write is expected to be refused, judging by this node's current records."
     case .retryAfter: "The seconds after which to try again."
     }
   }

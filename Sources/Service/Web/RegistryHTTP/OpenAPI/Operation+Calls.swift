@@ -24,7 +24,9 @@ extension Operation {
         headers: [.preferenceApplied, .replayed])
     }
     operation.answerWithTicket(components)
-    operation.answer(.noContent, "The write is stored. With 'wait=signed', it has held.", headers: [.replayed])
+    operation.answer(
+      .noContent, "The write is stored. With 'wait=signed', the write is signed and has taken effect.",
+      headers: [.replayed])
     return operation
   }
 

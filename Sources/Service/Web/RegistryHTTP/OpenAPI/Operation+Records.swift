@@ -22,7 +22,9 @@ extension Operation {
     parameters += zip(Self.variables(of: form.collection), form.collection.key).map { name, field in
       var (schema, text) = (components.requests.parameter(field.type), "The field \(field.path) of the key.")
       if schema["type"] == "string" { schema = schema.with("minLength", 1) }
-      if field.holdsStrings, !form.isEntries { text += " Write '=.' for one dot, and '=..' for two." }
+      if field.holdsStrings, !form.isEntries {
+        text += " Write '=.' if the value is '.', and '=..' if the value is '..'."
+      }
       return Self.parameter(name, in: "path", schema, text)
     }
   }
@@ -72,7 +74,7 @@ extension Operation {
       ]
       operation.answer(.ok, "The patched record, if 'Prefer' asks for it.", record, headers: headers)
       operation.answerWithTicket(components)
-      operation.answer(.noContent, "The patch has held.", headers: [.replayed])
+      operation.answer(.noContent, "The patch has taken effect.", headers: [.replayed])
     case "DELETE":
       operation.summary = "Delete a record"
       operation.take(.ifMatch, .idempotencyKey)
@@ -124,10 +126,11 @@ extension Operation {
   }
 
   static func outcome(_ components: Components) -> Operation {
-    var operation = Operation(name: "get outcome", summary: "Wait until a write is signed, and tell whether it held")
+    var operation = Operation(
+      name: "get outcome", summary: "Wait until a write is signed, and report whether it took effect")
     operation.parameters = [
-      parameter("writer", in: "path", TypeSchemas.key(.request), "The writer of the ticket."),
-      parameter("length", in: "path", JSONSchema.count.with("minimum", 1), "The length of the ticket."),
+      parameter("writer", in: "path", TypeSchemas.key(.request), "The field 'writer' of the ticket."),
+      parameter("length", in: "path", JSONSchema.count.with("minimum", 1), "The field 'length' of the ticket."),
     ]
     operation.answerWithOutcome(components)
     return operation
@@ -137,12 +140,14 @@ extension Operation {
     let outcome = components.named("write outcome") {
       JSONSchema.object([("reply", JSONSchema.anything.described("The reply of a program, or the stored records."))])
     }
-    answer(.ok, "The write has held.", outcome)
+    answer(.ok, "The write has taken effect.", outcome)
   }
 
   mutating func answerWithTicket(_ components: Components) {
     answer(
-      .accepted, "The write is stored, but the final order may still refuse it. Ask for its outcome.",
+      .accepted,
+      "The write is stored, but may still be refused when its order becomes "
+        + "final. Use the ticket to ask for its outcome.",
       components.ticket,
       headers: [.location, .link, .expectedOutcome])
   }

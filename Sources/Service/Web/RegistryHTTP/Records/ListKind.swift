@@ -25,14 +25,16 @@ enum ListKind: Sendable {
       throw .badRequest("only one of \(Self.parameters.joined(separator: ", ")) can be given")
     }
     self = named.first ?? .records
-    if case .values = self, given["by.field"] != nil { throw .badRequest("only.values takes no by.field") }
+    if case .values = self, given["by.field"] != nil {
+      throw .badRequest("the parameters only.values and by.field cannot be combined")
+    }
     guard case .newest = self else { return }
     let ranges = RecordSelection.comparisons.dropFirst()
     let other = given.all.first { name, _ in
       ["index", "by.field"].contains(name) || ranges.contains { name == $0 || name.hasPrefix($0 + ".") }
     }
     if let name = try given.flag("reverse") ? "reverse" : other?.name {
-      throw .badRequest("by.change has an order of its own, so it takes no \(name)")
+      throw .badRequest("the parameter by.change sets its own order, so it cannot be combined with \(name)")
     }
   }
 

@@ -25,7 +25,7 @@ struct RecordForm: Sendable {
   /// Reads the body of a request, which need not repeat the key.
   func change(_ kind: Change.Kind, _ request: HTTPRequest, key: Value) throws -> Change {
     guard var object = try JSONBody.parse(request, isFlat: isEntries).object else {
-      throw Refusal.badRequest("\(isEntries ? "an entry" : "a record") is a JSON object")
+      throw Refusal.badRequest("\(isEntries ? "an entry" : "a record") must be a JSON object")
     }
     let named = try collection.keyJSON(key)
     for field in collection.key where object[field.path] == nil { object[field.path] = named[field.path] }
@@ -35,7 +35,8 @@ struct RecordForm: Sendable {
     // Values are compared, since keys and members of enums have several spellings.
     for field in collection.key where field.value(in: change.value) != field.value(in: key) {
       throw Refusal.badRequest(
-        "the body has the \(field.path) \(object[field.path] ?? .null), the address \(named[field.path] ?? .null)")
+        "the key field \(field.path) is \(object[field.path] ?? .null) in the "
+          + "body, but \(named[field.path] ?? .null) in the URL")
     }
     return change
   }

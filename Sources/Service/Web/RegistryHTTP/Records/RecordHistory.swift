@@ -59,7 +59,8 @@ struct RecordHistory: Sendable {
       || history.blocksLeft == 0
     guard isFull else { return .more(history.step) }
     if history.changes.isEmpty, end == 0 {
-      throw Refusal(.notFound, form.missingCode, "there is no \(form.name(key)), and no change of it")
+      throw Refusal(
+        .notFound, form.missingCode, "there is no \(form.name(key)), and the history contains no change to that record")
     }
     var object = JSONObject([("changes", .array(history.changes))])
     if end > 0 { object["next"] = .integer(Int64(end)) }

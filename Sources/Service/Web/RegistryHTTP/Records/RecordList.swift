@@ -101,7 +101,8 @@ struct RecordList: Sendable {
 
   private func start(in view: DatabaseView, _ state: ViewState, at node: RegistryNode) throws -> QueryExecutor {
     guard try !node.records.hadPredecessor(of: form.collection, at: state.length) else {
-      throw Refusal(.gone, "STATE_GONE", "the collection was dropped after state \(state); start again without at")
+      throw Refusal(
+        .gone, "STATE_GONE", "the collection was dropped after state \(state); start again without the parameter at")
     }
     let collection = try node.records.definition(at: state.length).collection(form.collection.fullName)
     let onlyCounts = if case .count = selection.kind { true } else { false }
@@ -112,7 +113,7 @@ struct RecordList: Sendable {
     } catch let error as QueryExecutor.IncompleteIndex {
       // A retry can help only while the index is still being filled.
       if try node.records.isIncomplete(for: error.range) { throw error }
-      throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index did not have all records in the state \(state)")
+      throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index was still incomplete in the state \(state)")
     }
     switch selection.kind {
     case .records, .count, .plan: break

@@ -30,7 +30,8 @@ struct RecordRequests: Sendable {
   ) throws -> Step {
     let json = try JSONBody.parse(request, isFlat: false)
     guard !options.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
-      throw Refusal.badRequest("POST makes a new key each time; to give one, or to repeat a write safely, use PUT")
+      throw Refusal.badRequest(
+        "POST generates a new key each time; use PUT to choose the key, or to retry a write safely")
     }
     let change = try Change(.put, json, in: form.collection, RecordForm.stamp)
     return try Self(form: form, key: change.value, request: request, right: right, options: options).write(change)
@@ -107,7 +108,7 @@ struct RecordRequests: Sendable {
     answer.explain = {
       if change.kind == .patch { return JSONBody.isMergePatch(request) ? $0.ofMergePatch : $0 }
       guard FailureCode($0.code) == .conditionFailed else { return $0 }
-      return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write of the \(form.name(key)) came first")
+      return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write changed the \(form.name(key)) first")
     }
     return answer.step(call) { try isPut ? response(change.value, isAsStored: isKnown) : HTTPResponse(.noContent) }
   }
@@ -132,12 +133,12 @@ struct RecordRequests: Sendable {
     let (tag, name) = (try record.map { try form.tag($0) }, form.name(key))
     if let wanted, !(tag.map { EntityTag.isNamed($0, in: wanted) } ?? false) {
       throw RegistryFailure.refused(
-        tag.map { "the \(name) has changed; its tag is now \($0)" } ?? "there is no \(name)",
+        tag.map { "the \(name) has changed; its ETag is now \($0)" } ?? "there is no \(name)",
         .preconditionFailed)
     }
     if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
       throw RegistryFailure.refused(
-        "there already is \(form.isEntries ? "an" : "the") \(name)", .preconditionFailed)
+        "the \(name) already exists", .preconditionFailed)
     }
     return true
   }

@@ -56,7 +56,8 @@ struct RecordSelection: Sendable {
     plans = all.filter { $0.range.key[0].path.isExactly(field) }
     guard plans.isEmpty else { return }
     let firsts = ([collection.key] + collection.indexes.map(\.key)).map(\.[0].path)
-    throw FormError("only.values takes the first field of the key or of an index: \(firsts.joined(separator: ", "))")
+    throw FormError(
+      "the parameter only.values must be the first field of the key or of an index: \(firsts.joined(separator: ", "))")
   }
 
   /// The fields that a comparison names, as JSON or one by one. A field by itself is one of `eq`.
