@@ -17,7 +17,8 @@ struct AddWriterCommand: AuditedCommand {
   var isPlain = false
 
   @Flag(
-    name: .customLong("force"), help: "Give or take a writer's vote even if too few indexers would be up to decide.")
+    name: .customLong("force"),
+    help: "Give or remove a member's vote even if too few indexers would be up to form a majority.")
   var isForced = false
 
   @Argument(help: "The new node's local key, or its name while it is connected.")

@@ -5,7 +5,8 @@ import ToolKit
 /// The workshop types this in place of `run`, and then waits for the new writer, which hears only from a running node.
 struct AdminAddWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "admin-add-writer", abstract: "Add a member, and start this node if it is stopped, as in the workshop."
+    commandName: "admin-add-writer",
+    abstract: "Add a member, and start this node if it is stopped (as in the HyperDB Autobase Workshop)."
   )
 
   @OptionGroup var location: StoreLocation
@@ -14,7 +15,9 @@ struct AdminAddWriterCommand: AuditedCommand {
   @Argument(help: "The new node's local key.")
   var writer: NodeArgument
 
-  @Argument(parsing: .postTerminator, help: ArgumentHelp("Options of run, after --.", valueName: "run options"))
+  @Argument(
+    parsing: .postTerminator,
+    help: ArgumentHelp("Options for `registry-admin run`, given after --.", valueName: "run options"))
   var runOptions: [String] = []
 
   var isDryRun: Bool { false }

@@ -30,21 +30,26 @@ struct BackupCommand: ParsableCommand {
 
   @Option(
     name: .customLong("repository"),
-    help: ArgumentHelp("Add a snapshot to this folder, which stores each large file once.", valueName: "dir"),
+    help: ArgumentHelp(
+      "Add a snapshot to the backup repository in this folder, which stores each large file only once.",
+      valueName: "dir"),
     completion: .directory, transform: BackupFolder.parse)
   var repository: String?
 
   @Option(
     name: .customLong("keep-within"),
-    help: ArgumentHelp("After a complete snapshot, delete those older than this, such as 30d.", valueName: "age"),
+    help: ArgumentHelp(
+      "After making a complete snapshot, delete snapshots older than this age, such as 30d.", valueName: "age"),
     transform: DurationArgument.age)
   var keptAge: DurationArgument?
 
   @Flag(
-    name: .customLong("scrub"), help: "First verify the next part of the repository, and replace damaged files.")
+    name: .customLong("scrub"),
+    help: "First verify a part of the repository (the next part on each run), and replace damaged files.")
   var scrubs = false
 
-  @Flag(name: .customLong("discontinue"), help: "Make no backup, but tell all nodes that no more are expected.")
+  @Flag(
+    name: .customLong("discontinue"), help: "Make no backup, but tell all nodes to stop expecting backup snapshots.")
   var discontinues = false
 
   @Argument(help: ArgumentHelp("The backup file; - is standard output.", valueName: "file"))

@@ -20,13 +20,17 @@ struct CompactCommand: AuditedCommand {
 
   @Option(
     name: .customLong("before"),
-    help: ArgumentHelp("Instead, keep every state of the view from this length on.", valueName: "length"))
+    help: ArgumentHelp(
+      "Delete only the history before this length of the view (instead of --keep-changes).", valueName: "length"))
   var firstState: UInt64?
 
   @Flag(
     name: .customLong("drop-hashes"),
     help:
-      "Also delete the hashes of the deleted history. A JavaScript reader that is further behind must then start afresh."
+      """
+      Also delete the hashes of the deleted history. A JavaScript reader that \
+      has not read that far must then start from scratch.
+      """
   )
   var dropsHashes = false
 
@@ -66,13 +70,13 @@ struct CompactCommand: AuditedCommand {
         "dropsHashes": .bool(report.hashCount != nil), "hashes": .integer(Int64(report.hashCount ?? 0)),
       ])
     } else if isDryRun, report.hashCount != nil {
-      try output.line("would delete \(blocks) and the needless hashes: history would begin at block \(cut.start)")
+      try output.line("would delete \(blocks) and unneeded hashes: history would begin at block \(cut.start)")
     } else if let count = report.hashCount, count > 0 {
       try output.line(
         "Deleted \(blocks) and \(counted(count, "hash", "hashes")), and freed \(sizeText(report.freedByteCount)). "
           + "History begins at block \(cut.start).")
     } else if report.blockCount == 0 {
-      try output.line("The store has no older history than that.")
+      try output.line("The store has no history that is old enough to delete.")
     } else if isDryRun {
       try output.line("would delete \(blocks): history would begin at block \(cut.start)")
     } else {
@@ -84,31 +88,34 @@ struct CompactCommand: AuditedCommand {
 
   private func warn(of report: CompactionReport) {
     if report.staleCount > 0 {
-      let values = counted(report.staleCount, "overwritten value stays", "overwritten values stay")
-      Messages.warning("\(values) in blocks that the tree needs")
+      let values = counted(report.staleCount, "overwritten value was", "overwritten values were")
+      Messages.warning("\(values) not deleted, because the database still needs other data in the same blocks")
     }
     if report.keptWriteCount > 0 {
       Messages.warning(
-        "\(counted(report.keptWriteCount, "earlier write stays", "earlier writes stay")) with the signatures of a log")
+        "\(counted(report.keptWriteCount, "old write was", "old writes were")) not deleted, "
+          + "because the same log entries hold signatures that must be kept")
     }
     if keptCount == 0, report.outdatedReplyCount > 0 {
       Messages.warning(
-        "overwritten or deleted records stay in \(counted(report.outdatedReplyCount, "reply", "replies")) to writes")
+        "copies of overwritten or deleted records remain in "
+          + "\(counted(report.outdatedReplyCount, "stored reply", "stored replies")) to writes")
     }
     if let obstacle = report.obstacle { Messages.hint(Self.remedy(obstacle)) }
     if report.filesKeepSpace {
       Messages.warning(
-        "the store's files still hold some of the deleted bytes: run this again when readers have ended")
+        "the store's files still hold some of the deleted bytes: compact again "
+          + "when other processes have finished reading the store")
     }
   }
 
   private static func remedy(_ obstacle: CompactionReport.Obstacle) -> String {
     switch obstacle {
-    case .lackOfRoom: "run this again when the disk has more room"
+    case .lackOfRoom: "compact again when the disk has more free space"
     case .membersInDoubt(let doubt): "\(doubt)"
-    case .notAWriter: "compact a writer first, and then this node again"
-    case .notSigned: "run this again when the node and a majority are up"
-    case .newerReplies: "run this again"
+    case .notAWriter: "compact the store of a member first, and then compact this store again"
+    case .notSigned: "compact again when this node and a majority of the indexers are up"
+    case .newerReplies: "run this command again"
     }
   }
 
@@ -116,24 +123,29 @@ struct CompactCommand: AuditedCommand {
     switch failure {
     case .beyondView(let firstState, let length):
       ToolError(
-        .refused, "--before \(firstState) is beyond the view, whose length is \(length)",
-        hint: "it takes a length, not a date; --keep-history of a node deletes by age")
+        .refused, "--before \(firstState) is greater than the length of the view, which is \(length)",
+        hint: "--before expects a length of the view, not a date; to delete "
+          + "history by age, run the node with --keep-history")
     case .overtaken:
       ToolError(
-        .temporary, "the indexers have changed meanwhile, or another compaction finished first", hint: "run it again")
+        .temporary, "the compaction was interrupted, because the indexers changed or another compaction finished first",
+        hint: "run this command again")
     case .diskFull(let need):
       ToolError(
         .localIO, "no space left to compact \(directory); no record is lost",
-        hint: "stop the node and long reads such as backups, and run it again when \(sizeText(need)) are free")
+        hint: "stop the node and long reads such as backups, and compact again when \(sizeText(need)) are free")
     case .damaged(let log, let block):
       ToolError(
         .integrity,
-        "the stored hashes do not prove block \(block) of \(KeyIdentifier.encode(log)), so no more of them are deleted",
+        "block \(block) of the log \(KeyIdentifier.encode(log)) cannot be verified "
+          + "with the stored hashes, so no more hashes are deleted",
         hint: "\(here: "hc-log verify") shows the damage, and says how to repair it")
     case .lacksBlocks:
       ToolError(
-        .temporary, "the node lacks blocks that must stay, so nothing more is deleted",
-        hint: "\(here: "registry-admin status --wait-synced") waits for them; a smaller --keep-changes needs fewer")
+        .temporary,
+        "compaction has stopped, because this node has not yet fetched some of the blocks that must be kept",
+        hint: "\(here: "registry-admin status --wait-synced") waits for those "
+          + "blocks; a smaller --keep-changes needs fewer blocks")
     }
   }
 }
@@ -151,7 +163,9 @@ extension CompactCommand: CompactionHost {
       Messages.warning("the trash still holds the records and files of \(counted(count, "deletion")), such as \(name)")
       Messages.hint("to erase them, run \(here: "hc-drive trash --empty"), and compact again")
     case .conflicts(let count):
-      Messages.warning("the history to delete holds \(counted(count, "conflict")), which this node then cannot show")
+      Messages.warning(
+        "the history to be deleted contains \(counted(count, "conflict")), "
+          + "which this node can no longer show afterwards")
       Messages.hint("to keep the lost writes, first save the output of \(here: "ab-linearize conflicts --json")")
     case .unerased(let collection):
       let (text, remedy) = SchemaDropCommand.unerased(collection)
@@ -161,11 +175,13 @@ extension CompactCommand: CompactionHost {
       for member in members {
         let name = KeyIdentifier.encode(member.key) + (member.name.map { " (\($0))" } ?? "")
         let cause = member.software.map { "runs \($0)" } ?? "has sent no heartbeat"
-        Messages.warning("the hashes stay: the member \(name) \(cause), and may need them to catch up")
+        Messages.warning(
+          "the hashes are not deleted, because the member \(name) \(cause), and may need them to catch up")
       }
       Messages.hint("--drop-hashes takes effect once all members run hypertools 0.6.0 or later")
     case .unsignedChanges:
-      Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
+      Messages.warning(
+        "some changes are not signed yet, so the values that they overwrite may not be deleted: compact again later")
     }
   }
 

@@ -57,11 +57,12 @@ struct ConfirmCommand: AuditedCommand {
       } else {
         let what =
           writers.isEmpty
-          ? "may not know all operations" : isDryRun ? "would be confirmed" : "is confirmed to know all operations"
+          ? "may not support all operations"
+          : isDryRun ? "would be confirmed" : "is confirmed to support all operations"
         try output.line("\(options.text(key)) \(what)")
       }
     }
-    if members.isEmpty, !options.json { try output.line("All members know all operations.") }
+    if members.isEmpty, !options.json { try output.line("All members support all operations.") }
     try output.flush()
   }
 }

@@ -8,7 +8,7 @@ struct DoctorCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(help: "Check only the signed head of each log, not every page and block of the store.")
+  @Flag(help: "Check only the newest signature of each log, not every page and block of the store.")
   var quick = false
 
   func run() throws {

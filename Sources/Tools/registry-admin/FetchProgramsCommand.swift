@@ -11,13 +11,14 @@ import ToolKit
 
 struct FetchProgramsCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "fetch-programs", abstract: "Install the programs that the schema pins, from other members.")
+    commandName: "fetch-programs", abstract: "Download and install the schema's pinned programs from other members.")
 
   @OptionGroup var location: StoreLocation
 
   @Argument(
     help: ArgumentHelp(
-      "Fetch these programs instead, for a schema that is not set yet.", valueName: "name@version=sha256"))
+      "Fetch these programs instead of those in the current schema, for example before you set a new schema.",
+      valueName: "name@version=sha256"))
   var pins: [String] = []
 
   @Flag(name: .customLong("dry-run"), help: "Say what would be installed, and install nothing.")
@@ -32,7 +33,7 @@ struct FetchProgramsCommand: AuditedCommand {
     let named = try pins.map { text -> Wanted in
       guard case let parts = text.split(separator: "=").map(String.init), parts.count == 2,
         let hash = Hex.decode(parts[1]).flatMap({ Fixed32($0) }), ProgramRequest(name: parts[0], hash: hash) != nil
-      else { throw ToolError(.usage, "not of the form NAME@VERSION=SHA256: \(text)") }
+      else { throw ToolError(.usage, "expected a program as NAME@VERSION=SHA256, not \(text)") }
       return (parts[0], hash)
     }
     let (directory, store) = (try location.resolve().path, try location.openNode())
@@ -51,7 +52,9 @@ struct FetchProgramsCommand: AuditedCommand {
       } catch let error as ToolError { failures.append(error) }
     }
     if isDryRun, isStopped, !found.isEmpty {
-      Messages.warning("more programs may follow: the node cannot read later schemas until it has these")
+      Messages.warning(
+        "more programs may be missing: the node cannot read later versions of "
+          + "the schema until it has the programs listed here")
       Messages.hint(
         "to install only these: `registry-admin fetch-programs --store \(SafeText.word(directory)) "
           + "\(found.joined(separator: " "))`")
@@ -80,7 +83,7 @@ struct FetchProgramsCommand: AuditedCommand {
     let path = StorePrograms.folder(ofStore: directory) + "/" + name
     guard let request = pin.flatMap({ ProgramRequest(name: name, hash: $0) }) else {
       throw ToolError(
-        .refused, "the schema does not pin \(name), so a fetched file could not be checked",
+        .refused, "the schema pins no hash for the program \(name), so a downloaded file could not be verified",
         hint: "copy the executable to \(path); hdb-program(5) says how to pin it")
     }
     guard access(path, F_OK) != 0 else {
@@ -88,7 +91,9 @@ struct FetchProgramsCommand: AuditedCommand {
         throw ToolError(
           .refused, "\(path) is not executable", hint: "use chmod +x on it, or remove it, and run this command again")
       }
-      throw ToolError(.refused, "\(path) is not the pinned executable", hint: "remove it, and run this command again")
+      throw ToolError(
+        .refused, "\(path) does not match the hash that is pinned for this program",
+        hint: "remove it, and run this command again")
     }
     let download = try ProgramDownload(request, store, directory: directory)
     let source = try download.perform(installs: !isDryRun)

@@ -17,7 +17,7 @@ struct InitCommand: ParsableCommand {
 
   func validate() throws {
     if !listen.isEmpty, !founding.cluster.isGiven {
-      throw ValidationError("--listen needs --cluster; `run` starts a node")
+      throw ValidationError("--listen requires --cluster here; to start a node, use `registry-admin run`")
     }
   }
 

@@ -22,7 +22,7 @@ struct InviteCommand: AuditedCommand {
     help: ArgumentHelp("How long the invitation is valid (default: 1d).", valueName: "time"))
   var lifetime: DurationArgument?
 
-  @Flag(name: .customLong("no-vote"), help: "The new node becomes a plain writer, which is not an indexer.")
+  @Flag(name: .customLong("no-vote"), help: "Invite the new node as a plain writer, which does not vote.")
   var isPlain = false
 
   @Flag(name: .customLong("list"), help: "List this node's invitations instead of creating one.")
@@ -37,7 +37,7 @@ struct InviteCommand: AuditedCommand {
     guard [lifetime != nil || isPlain, lists, withdrawn != nil].count(where: \.self) < 2 else {
       throw ValidationError("--list and --withdraw cannot be combined with any other option")
     }
-    if lifetime?.milliseconds == 0 { throw ValidationError("--expires needs a time above 0") }
+    if lifetime?.milliseconds == 0 { throw ValidationError("--expires must be greater than 0") }
   }
 
   var isDryRun: Bool { lists }
@@ -60,10 +60,10 @@ struct InviteCommand: AuditedCommand {
     let directory = try location.resolve().path
     guard let live = LiveStatus.ask(directory: directory).status else {
       throw ToolError(
-        .temporary, "no node answers on this store",
+        .temporary, "the node of this store is not running, or does not answer",
         hint: "a new node joins through this store's node, so start that node first")
     }
-    let hints = ["start it with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
+    let hints = ["restart this node with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
     guard live.canBeReached else {
       throw ToolError(.refused, "the node has no address at which a new node could reach it", hints: hints)
     }
@@ -79,11 +79,14 @@ struct InviteCommand: AuditedCommand {
     try output.line(invitation.token)
     try output.flush()
     if live.dht.isEmpty, live.addresses.allSatisfy({ TransportAddress($0)?.isLocal == true }) {
-      Messages.warning("the node listens only on this machine; for others, \(hints[0]), and invite again")
+      Messages.warning(
+        "the node is reachable only from this machine; to invite a node on "
+          + "another machine, \(hints[0]), and create a new invitation")
     }
     Messages.hint(
-      "on the new node: `registry-admin start --join INVITATION`; it works once, until "
-        + "\(timeText(milliseconds: item.expiry)) or \(here: "registry-admin invite --withdraw \(item.id)")")
+      "on the new node, run `registry-admin start --join INVITATION`; the invitation "
+        + "works once, and expires at \(timeText(milliseconds: item.expiry)); "
+        + "\(here: "registry-admin invite --withdraw \(item.id)") revokes it")
   }
 
   private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {
@@ -98,8 +101,8 @@ struct InviteCommand: AuditedCommand {
       try PendingJoins(node).forget(user)
     } else if let user = all.items[index].user {
       throw ToolError(
-        .refused, "the invitation is used already",
-        hint: "\(here: "registry-admin remove-writer \(options.text(user))") takes that node out")
+        .refused, "the invitation has already been used",
+        hint: "\(here: "registry-admin remove-writer \(options.text(user))") removes the node that used the invitation")
     }
     let item = all.items.remove(at: index)
     try all.save()

@@ -12,7 +12,8 @@ struct KeyCommand: ParsableCommand {
 
   enum Kind: String, CaseIterable, ExpressibleByArgument { case base, local, server, view, system }
 
-  @Argument(help: "Which key: that of the database, this node's log, its server, the view, or the key for --system.")
+  @Argument(
+    help: "The key to print: of the database (base), this node's log (local), its server, the view, or the system log.")
   var kind: Kind
 
   @OptionGroup var location: StoreLocation
@@ -25,7 +26,8 @@ struct KeyCommand: ParsableCommand {
       // These two keys follow from the indexers, whom a new node does not know yet.
       if kind == .view || kind == .system, node.base.info.members == 0 {
         throw ToolError(
-          .temporary, "this store has not received the database yet", hint: "start its node, or ask another member")
+          .temporary, "this store has not received the database yet",
+          hint: "start this store's node, or run this command at another member")
       }
       return try Keys(node)
     }

@@ -24,9 +24,10 @@ struct MakeTokenCommand: ParsableCommand {
 
   func validate() throws {
     if ClusterGrant.limits([right]) {
-      throw ValidationError("a permissions file cannot limit reading; `registry-admin grant` takes read:PREFIX")
+      throw ValidationError(
+        "a permissions file does not support read:PREFIX; use `registry-admin grant` to limit reading")
     }
-    if RightsLine.grant(right) == nil { throw ValidationError("--right takes read, write, write:PREFIX or admin") }
+    if RightsLine.grant(right) == nil { throw ValidationError("--right must be read, write, write:PREFIX or admin") }
     try Self.check(name: name)
   }
 
@@ -34,7 +35,7 @@ struct MakeTokenCommand: ParsableCommand {
     guard !name.allSatisfy(\.isWhitespace), name.utf8.count <= 200,
       !name.unicodeScalars.contains(where: { $0.value < 32 }),
       !name.contains(where: \.isNewline)
-    else { throw ValidationError("the name is one line of at most 200 bytes") }
+    else { throw ValidationError("the name must be a single line of 1 to 200 bytes") }
   }
 
   func run() throws {
@@ -57,7 +58,7 @@ struct MakeTokenCommand: ParsableCommand {
   private func contents(_ input: FileDescriptor) throws -> [UInt8] {
     var status = stat()
     guard fstat(input.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size < 16 << 20 else {
-      throw ToolError(.usage, "\(file) is not a file of tokens")
+      throw ToolError(.usage, "\(file) cannot be a permissions file: it must be a regular file smaller than 16 MiB")
     }
     guard SecretFile.exposure(status) == 0 else {
       throw ToolError(
@@ -67,7 +68,7 @@ struct MakeTokenCommand: ParsableCommand {
     var bytes = [UInt8](repeating: 0, count: status.st_size)
     _ = try bytes.withUnsafeMutableBytes { try input.read(fromAbsoluteOffset: 0, into: $0) }
     guard !bytes.contains(0), String(validating: bytes, as: UTF8.self) != nil else {
-      throw ToolError(.usage, "\(file) is not a text in UTF-8", hint: "if it is a file of tokens, save it as UTF-8")
+      throw ToolError(.usage, "\(file) is not UTF-8 text", hint: "if it is a permissions file, save it as UTF-8")
     }
     return bytes
   }

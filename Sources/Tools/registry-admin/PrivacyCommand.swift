@@ -10,7 +10,7 @@ import ToolKit
 
 struct PrivacyCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "privacy", abstract: "Show or change whether only members and named readers may read.")
+    commandName: "privacy", abstract: "Show or change whether the database is public or private.")
 
   enum Choice: String, ExpressibleByArgument, CaseIterable { case `private`, `public` }
 
@@ -19,7 +19,10 @@ struct PrivacyCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Go on even if the change may lock out needed indexers, or lifts the read limits of tokens.")
+    help: """
+      Proceed even if the change may lock out indexers that are needed, or \
+      lets tokens with read limits read everything.
+      """)
   var isForced = false
 
   @Argument(help: "The new setting, for all nodes of the database.")
@@ -57,7 +60,8 @@ struct PrivacyCommand: AuditedCommand {
     try output.flush()
     guard isPrivate, !open.isEmpty else { return }
     Messages.warning(
-      "these members are not known to keep it private, since earlier releases and other software ignore the setting: "
+      "these members may not keep the database private, because earlier "
+        + "releases and other software ignore the setting: "
         + open.joined(separator: ", "))
   }
 
@@ -71,7 +75,8 @@ struct PrivacyCommand: AuditedCommand {
     guard !limited.isEmpty else { return }
     throw ToolError(
       .refused,
-      "anybody could then read every model, although these holders are limited to their prefixes: "
+      "a public registry would let anybody read every model, but the "
+        + "grants of these holders limit reading to a prefix: "
         + limited.map(\.holderName).joined(separator: ", "),
       hint: "revoke their grants first, or give --force")
   }

@@ -31,12 +31,16 @@ struct RecomputeCommand: AuditedCommand {
       try output.line(["recomputed": .bool(computes), "cleared": .bool(clears), "dryRun": .bool(isDryRun)])
     } else {
       if computes {
-        try output.line(isDryRun ? "would compute the unsigned part again" : "Computed the unsigned part again.")
+        try output.line(
+          isDryRun ? "would recompute the unsigned part of the view" : "Recomputed the unsigned part of the view.")
       }
       if clears {
-        try output.line(isDryRun ? "would forget that the view differed" : "The node no longer counts as diverged.")
+        try output.line(
+          isDryRun ? "would stop marking the node as diverged" : "The node is no longer marked as diverged.")
       }
-      if !computes, !clears { try output.line("Nothing unsigned is known to differ, so nothing is computed again.") }
+      if !computes, !clears {
+        try output.line("Nothing to recompute: no unsigned part of the view is known to differ.")
+      }
     }
     try output.flush()
   }
@@ -48,10 +52,11 @@ struct RecomputeCommand: AuditedCommand {
     if computes, dissent?.isOutnumbered == false, node.base.isIndexer, !isForced {
       throw ToolError(
         .refused,
-        "an indexer that is not heard of may have signed the same view as this node, which would make it final",
+        "refusing to recompute: a silent indexer may have signed the same view "
+          + "as this node, which would make that view final",
         hints: [
-          "start the missing indexers: the node that differs then takes the majority's state",
-          "--force does it anyway; that is safe if they were down before the views diverged",
+          "start the silent indexers: the node whose view differs then adopts the view of the majority",
+          "--force recomputes anyway, which is safe if those indexers went down before the views diverged",
         ])
     }
     // The new result needs a new signature in the log, which another machine writes, too.

@@ -15,7 +15,8 @@ struct RecoverQuorumCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Recover even if enough indexers may be up, or if no node runs here to check that.")
+    help:
+      "Recover even if a majority of the indexers may be up, or if this node is not running and so cannot check that.")
   var isForced = false
 
   @Argument(

@@ -31,7 +31,7 @@ extension RegistryAdmin: ToolHelp {
     "options": """
     Show the saved options, and those of the last run:
       registry-admin options
-    Save an audit log for the next start:
+    Turn on the audit log from the next start on:
       registry-admin options --write-log audit.ndjson
     """,
     "status": """
@@ -111,7 +111,7 @@ extension RegistryAdmin: ToolHelp {
       registry-admin schema export js-node
     """,
     "schema openapi": """
-    Save the description from which a generator makes a client:
+    Save the OpenAPI description, for example to generate a client:
       registry-admin schema openapi >openapi.json
     """,
     "schema build": """
@@ -142,7 +142,7 @@ extension RegistryAdmin: ToolHelp {
       registry-admin revoke guest
     """,
     "retention": """
-    Preview keeping the last 10 versions of some models, then do it from now on:
+    Preview a rule that keeps the last 10 versions of some models, then set it:
       registry-admin retention team/checkpoints- --keep-last 10 --dry-run
       registry-admin retention team/checkpoints- --keep-last 10
     """,
@@ -153,7 +153,7 @@ extension RegistryAdmin: ToolHelp {
       registry-admin privacy private
     """,
     "make-token": """
-    Add a token to the file permissions that lets ann write:
+    Create a write token for ann, and add it to the file named permissions:
       registry-admin make-token permissions ann
     Add a read-only token:
       registry-admin make-token --right read permissions dashboard
@@ -215,9 +215,9 @@ extension RegistryAdmin: ToolHelp {
       registry-admin adopt --store moved
     """,
     "recover-quorum": """
-    Preview going on without the nodes b and c, which will never return:
+    Preview a recovery without the nodes b and c, which will never return:
       registry-admin recover-quorum --dry-run b c
-    Go on without them:
+    Recover without them:
       registry-admin recover-quorum b c
     """,
     "recompute": """

@@ -15,7 +15,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("resurrect"),
-    help: "Bring back the old node itself; needs its secrets, --beyond and --force.")
+    help: "Restore the old node with its own identity; requires a backup with secrets, --beyond and --force.")
   var resurrect = false
 
   @Flag(
@@ -26,12 +26,12 @@ struct RestoreCommand: ParsableCommand {
   @Option(
     name: .customLong("beyond"),
     help: ArgumentHelp(
-      "With --resurrect: the longest length of the old node's log that any peer has.", valueName: "length"))
+      "With --resurrect: the greatest length that the old node's log has at any peer.", valueName: "length"))
   var beyond: UInt64?
 
   @Flag(
     name: .customLong("force"),
-    help: "Declare that the old node never runs again; with --new-cluster, that none of them does.")
+    help: "Confirm that the old node will never run again; with --new-cluster, that no old node will.")
   var isForced = false
 
   @Flag(
@@ -39,18 +39,22 @@ struct RestoreCommand: ParsableCommand {
     help: "Leave out the damaged blocks of a backup; peers can send them again.")
   var allowsDamage = false
 
-  @Flag(name: .customLong("dry-run"), help: "Check everything and make the store, then remove it again.")
+  @Flag(
+    name: .customLong("dry-run"), help: "Test the restore: check everything and create the store, then remove it again."
+  )
   var isDryRun = false
 
   @Option(
     name: .customLong("snapshot"),
-    help: ArgumentHelp("The snapshot of a repository (default: the newest complete one).", valueName: "number"))
+    help: ArgumentHelp(
+      "The snapshot to restore from a repository (default: the newest complete one).", valueName: "number"))
   var number: UInt64?
 
   @Option(
     name: .customLong("model"),
     help: ArgumentHelp(
-      "Only bring NAME or NAME@REVISION from a snapshot back into the cluster of a running node.", valueName: "name"))
+      "Restore only this model, NAME or NAME@REVISION, from a snapshot into the cluster of a running node.",
+      valueName: "name"))
   var model: String?
 
   @Argument(help: "The backup file or repository; - is standard input.")
@@ -58,16 +62,18 @@ struct RestoreCommand: ParsableCommand {
 
   func validate() throws {
     if model != nil, asWriter || resurrect || isNewCluster || allowsDamage {
-      throw ValidationError("--model excludes --as-writer, --resurrect, --new-cluster and --allow-damage.")
+      throw ValidationError(
+        "--model cannot be combined with --as-writer, --resurrect, --new-cluster or --allow-damage.")
     }
     if asWriter, resurrect {
-      throw ValidationError("--as-writer makes a new writer, --resurrect brings back the old one.")
+      throw ValidationError(
+        "--as-writer (create a new writer) cannot be combined with --resurrect (bring back the old writer).")
     }
     if isNewCluster, asWriter || resurrect {
-      throw ValidationError("--new-cluster excludes --as-writer and --resurrect.")
+      throw ValidationError("--new-cluster cannot be combined with --as-writer or --resurrect.")
     }
     if !resurrect, beyond != nil || isForced && !isNewCluster {
-      throw ValidationError("--beyond needs --resurrect, and --force needs that or --new-cluster.")
+      throw ValidationError("--beyond requires --resurrect, and --force requires --resurrect or --new-cluster.")
     }
   }
 }

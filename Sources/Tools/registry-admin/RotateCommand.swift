@@ -13,7 +13,10 @@ struct RotateCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Go on even if too few indexers are known to be up, or the old node has the last replica of a version.")
+    help: """
+      Proceed even if too few indexers are known to be up, or the old \
+      node holds the last replica of a model's version.
+      """)
   var isForced = false
 
   @Flag(name: .customLong("live"), help: "Replace the member even if it is up.")
@@ -22,7 +25,8 @@ struct RotateCommand: AuditedCommand {
   @Option(
     name: .customLong("seen-within"),
     help: ArgumentHelp(
-      "Without a running node: count a writer as up if it wrote at most this long before the newest log entry.",
+      "If this node is not running: count a member as up if it last wrote "
+        + "within this time before the newest log entry.",
       valueName: "time"))
   var window: DurationArgument?
 

@@ -7,7 +7,7 @@ import ToolKit
 
 struct SchemaAddCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "add", abstract: "Add a collection for a table, or from a schema file, without loading any rows.")
+    commandName: "add", abstract: "Add a collection from a CSV or other table, or a schema file, without loading rows.")
 
   @OptionGroup var options: SchemaJob.Options
   @OptionGroup var table: TableOptions
@@ -20,8 +20,9 @@ struct SchemaAddCommand: AuditedCommand {
     guard survey.undecided.isEmpty else {
       throw ToolError(
         .usage,
-        "\(survey.undecided.joined(separator: ", ")) can be read in several ways, and a type cannot change later",
-        hint: "choose with --spelling; --spelling COLUMN=text keeps the cells as they are")
+        "the values of \(survey.undecided.joined(separator: ", ")) are "
+          + "ambiguous, and the type of a field cannot be changed later",
+        hint: "choose how to read them with --spelling; --spelling COLUMN=text keeps the cells as they are")
     }
     var json = survey.firstRecord
     if survey.rowCount != 1 || json["namespace"]?.string == nil || json["types"]?.array ?? json["stages"]?.array == nil
@@ -30,7 +31,7 @@ struct SchemaAddCommand: AuditedCommand {
     } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
         .usage, "\(table.source) is a schema file, which already defines its names and types",
-        hint: "give \(option) to `registry-admin schema infer FILE`")
+        hint: "\(option) applies only to tables: pass it to `registry-admin schema infer FILE`")
     }
     let addition = try Description(json, name: table.source)
     try job.perform { try addition.added(to: DescriptionFile.editable($0)) }

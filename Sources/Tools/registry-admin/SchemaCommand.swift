@@ -33,7 +33,8 @@ extension SchemaCommand {
       try output.line(DescriptionFile.text(DescriptionFile.editable(newest)))
       try output.flush()
       if signed.version < newest.version {
-        Messages.warning("version \(newest.version) is not signed yet, so another change may still come first")
+        Messages.warning(
+          "version \(newest.version) of the schema is not signed yet, so a competing change may still win over it")
       }
     }
   }

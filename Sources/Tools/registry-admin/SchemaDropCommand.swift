@@ -21,7 +21,8 @@ struct SchemaDropCommand: AuditedCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Refuse if its records differ from those at this signed position (default: now).", valueName: "position"))
+      "Refuse to drop the collection if its records have changed since this signed position (default: now).",
+      valueName: "position"))
   var ifUnchangedSince: String?
 
   @Argument(help: "The name of the collection.")
@@ -31,8 +32,8 @@ struct SchemaDropCommand: AuditedCommand {
   var isDryRun: Bool { options.isDryRun }
 
   static let changed = ToolError(
-    .refused, "the collection has changed meanwhile, so it was not dropped",
-    hint: "stop its writers, and begin again, with a new export if you need one")
+    .refused, "the collection was not dropped, because its records have changed in the meantime",
+    hint: "stop the clients that write to the collection, export it again if you need a copy, and repeat the drop")
 
   static func unerased(_ name: String) -> (text: String, remedy: String) {
     ("the dropped collection \(name) still has records", "\(here: "registry-admin schema drop \(name)") deletes them")
@@ -88,18 +89,22 @@ struct SchemaDropCommand: AuditedCommand {
       guard let dropped else {
         throw ToolError(
           .negative, "there is no collection \(collection)",
-          hint: "there are: \(present.collections.map(\.name).joined(separator: ", "))")
+          hint: "the collections are: \(present.collections.map(\.name).joined(separator: ", "))")
       }
       return Plan(
         change: try SchemaChange(dropping: dropped, ifRecords: nil, after: present), collection: dropped, recordCount: 0
       )
     }
-    guard !found.isEntries else { throw ToolError(.refused, "a registry keeps its collection \(found.name)") }
+    guard !found.isEntries else {
+      throw ToolError(.refused, "the collection \(found.name) is built into the registry, and cannot be dropped")
+    }
     guard options.isForced || present.programs.isEmpty else {
       throw ToolError(
         .refused,
-        "the schema has programs, which may use \(found.name): \(present.programs.map(\.operation).joined(separator: ", "))",
-        hint: "--force drops it anyway; calls that use it are then refused, or act on a later collection of that name")
+        "the programs of these operations may use the collection \(found.name): "
+          + "\(present.programs.map(\.operation).joined(separator: ", "))",
+        hint: "--force drops the collection anyway; calls that use it are then "
+          + "refused, or act on a later collection of the same name")
     }
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
     // Without a condition, a drop from a site that is cut off would delete what the others have written meanwhile.
@@ -123,7 +128,9 @@ struct SchemaDropCommand: AuditedCommand {
         "\(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
           + "the writes to \(plan.name) that it has not sent yet will be refused")
     }
-    if !silent.isEmpty { Messages.hint("once it is back, \(here: "ab-linearize conflicts") lists such writes") }
+    if !silent.isEmpty {
+      Messages.hint("once a silent member is back, \(here: "ab-linearize conflicts") lists its refused writes")
+    }
   }
 
   private func state(at text: String, _ node: RegistryNode) throws -> DatabaseView {
@@ -132,7 +139,8 @@ struct SchemaDropCommand: AuditedCommand {
     guard let state = try node.signedRecords(at: position) else {
       throw ToolError(
         .refused,
-        "this node has no signed state at \(text): it is not signed yet, was compacted, or is of another history",
+        "this node has no signed state at position \(text): the position is not signed yet, "
+          + "was deleted by compaction, or belongs to a different history",
         hint: "\(here: "hdb-view info") shows the signed length")
     }
     return state
@@ -148,12 +156,14 @@ struct SchemaDropCommand: AuditedCommand {
         "appended": .bool(plan.change.ticket != nil), "steps": .integer(Int64(steps)), "dryRun": .bool(isDryRun),
       ])
     } else if plan.change.operation == nil {
-      try output.line("\(name) was dropped before\(steps > 0 ? ", and its records are deleted now" : "").")
+      try output.line("\(name) was already dropped\(steps > 0 ? ", and its remaining records are now deleted" : "").")
     } else {
       try output.line(isDryRun ? "would drop \(plan.text)" : "Dropped \(plan.text).")
     }
     try output.flush()
     guard let lastLength, plan.change.operation != nil, !options.json else { return }
-    Messages.note("until a compaction, \(here: "hdb-view find \(name) --at \(lastLength) --csv") prints its records")
+    Messages.note(
+      "until the store is compacted, "
+        + "\(here: "hdb-view find \(name) --at \(lastLength) --csv") still prints the dropped records")
   }
 }

@@ -9,11 +9,11 @@ import ToolKit
 
 struct SchemaExportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "export", abstract: "Write the files from which a JavaScript node of the database runs.")
+    commandName: "export", abstract: "Generate the files for a JavaScript node of this database.")
 
   @OptionGroup var location: StoreLocation
 
-  @Argument(help: "The folder of the node.")
+  @Argument(help: "The folder in which to write the JavaScript node.")
   var dir: String
 
   @Option(help: ArgumentHelp("Use this schema file instead of the store; - is standard input.", valueName: "file"))

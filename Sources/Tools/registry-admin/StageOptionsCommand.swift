@@ -5,13 +5,13 @@ import ToolKit
 
 struct StageOptionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "stage-options", abstract: "Print the options of `run` that one stage takes, quoted for a shell.",
+    commandName: "stage-options", abstract: "Print the options of `run` that apply to one stage, quoted for a shell.",
     shouldDisplay: false)
 
-  @Argument(help: "peers, order or calls; init; check, for `rpc-serve --check`; or last-run.")
+  @Argument(help: "The stage: peers, order or calls. Also init, check (for `rpc-serve --check`) or last-run.")
   var stage: String
 
-  @Argument(parsing: .postTerminator, help: "The options of run.")
+  @Argument(parsing: .postTerminator, help: "The options of `registry-admin run`, given after --.")
   var words: [String] = []
 
   private static let ofInit: Set = [

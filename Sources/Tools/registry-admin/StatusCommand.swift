@@ -8,7 +8,7 @@ import ToolKit
 
 struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Show whether the node is well, its members, and what it is waiting for.")
+    commandName: "status", abstract: "Show the node's health, the members, and what the node is waiting for.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -25,7 +25,8 @@ struct StatusCommand: ParsableCommand {
     name: .customLong("check"), help: "Check the node's health: exit with status 1 if it needs attention, and say why.")
   var isCheck = false
 
-  @Flag(name: .customLong("check-release"), help: "Exit with status 1 unless the node runs the release of these tools.")
+  @Flag(
+    name: .customLong("check-release"), help: "Exit with status 1 unless the node runs the same release as this tool.")
   var checksRelease = false
 
   @Option(
@@ -73,7 +74,9 @@ struct StatusCommand: ParsableCommand {
         try report.write(to: output, options)
       }
       try output.flush()
-      if waitSynced, !report.isSynced { Messages.warning("some known writes are missing: no connected peer has them") }
+      if waitSynced, !report.isSynced {
+        Messages.warning("this node lacks some writes that are known to exist, and no connected peer has them")
+      }
       if checksRelease { try ReleaseCheck(report).require() } else { ReleaseCheck(report).warn() }
       return try check(report)
     }
@@ -99,10 +102,12 @@ struct StatusCommand: ParsableCommand {
   private func timedOut(_ report: NodeReport, _ time: DurationArgument) -> ToolError {
     let waits = report.status.waits
     return ToolError(
-      .temporary, "not \(waitSynced && !report.hasAllOfPeers ? "synced" : "indexed") within \(time)",
+      .temporary,
+      "timed out after \(time): the node "
+        + "\(waitSynced && !report.hasAllOfPeers ? "has not synced with its peers" : "still has writes that are not indexed and signed")",
       hints: waits.isEmpty
-        ? ["nothing is known to be missing"]
-        : waits.map { "waits for \(report.nodes.beside($0.aimed(from: report.keys.local).text))" })
+        ? ["the node reports nothing that it is waiting for"]
+        : waits.map { "the node waits for \(report.nodes.beside($0.aimed(from: report.keys.local).text))" })
   }
 }
 

@@ -22,7 +22,8 @@ extension AdoptCommand {
       throw ToolError(
         .refused, "\(path) is a copy of the store \(original), which still exists",
         hints: [
-          "stop its node and remove it first: writing to both stores would split their logs permanently",
+          "stop the original's node and remove the original first: writing to "
+            + "both stores would split their logs permanently",
           "--force adopts the copy anyway; the old store must then never run again",
         ])
     }
@@ -45,10 +46,12 @@ extension AdoptCommand {
       guard clone.forget() else { throw ToolError.system("cannot change \(clone.directory)", errno) }
     }
     try report(clone.directory, original: "another disk")
-    Messages.warning("if both nodes have written since the disk was cloned, starting this one ruins their log")
+    Messages.warning(
+      "if both nodes have written since the disk was cloned, starting this node corrupts the log that they share")
     // Without other members, this store may have the only copy of the database.
     guard try RegistryNode(location.openNode(isReadOnly: true)).hasOtherWriters() else { return }
-    Messages.hint("to be safe, move its store.db* into another folder: the other members then send the log back")
+    Messages.hint(
+      "to be safe, move this store's store.db* files into another folder: the other members then send the log back")
   }
 
   /// The old store may have written more after it was copied.

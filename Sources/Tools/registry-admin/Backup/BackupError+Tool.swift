@@ -9,7 +9,7 @@ extension BackupError: ToolErrorConvertible {
     case .damaged, .truncated, .unsound:
       ToolError(.integrity, "\(self)", hint: "nothing was restored; use another backup")
     case .notABackup: ToolError(.integrity, "\(self)")
-    case .newer: ToolError(.incompatible, "\(self)", hint: "use a newer version of the program")
+    case .newer: ToolError(.incompatible, "\(self)", hint: "upgrade hypertools")
     case .system(let path, _, _) where isTaken:
       ToolError(
         .refused, "\(path) exists already and is not empty", hint: "restore the backup to a new or empty folder")
@@ -41,6 +41,6 @@ extension Repository.NotARepository: ToolErrorConvertible {
   package var toolError: ToolError {
     ToolError(
       .negative, "\(path) is not a backup repository",
-      hint: "\(here: "registry-admin backup --repository DIR") makes one in a new or empty folder")
+      hint: "\(here: "registry-admin backup --repository DIR") creates a repository in a new or empty folder")
   }
 }

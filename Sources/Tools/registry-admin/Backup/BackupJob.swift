@@ -17,15 +17,16 @@ extension BackupCommand {
     if discontinues {
       try Backup.discontinue(location.openNode(isReadOnly: true), directory: location.resolve().path)
       try NodeRecord(directory: location.resolve().path).forget([Protection.backup, .backupOfSecrets].map(\.rawValue))
-      return Messages.note("no more snapshots are expected, until a node with --backup makes one")
+      return Messages.note(
+        "the nodes no longer expect backup snapshots, until a node that runs with --backup makes a new snapshot")
     }
     if isStandardOutput, hasSecrets {
       throw ToolError(
-        .refused, "secrets are not written to standard output",
-        hint: "name a file: only its owner will be able to read it")
+        .refused, "refusing to write a backup with secrets to standard output",
+        hint: "write the backup to a file, which only its owner will be able to read")
     }
     if isStandardOutput, isatty(1) == 1 {
-      throw ToolError(.usage, "a backup is not written to a terminal", hint: "name a file, or use a pipe")
+      throw ToolError(.usage, "refusing to write a backup to a terminal", hint: "name a file, or use a pipe")
     }
     let directory = try location.resolve().path
     let store = try openStore(directory)
@@ -94,8 +95,9 @@ extension BackupCommand {
       else { continue }
       let log = try guardian.word(for: store.get(key: record.key))
       return [
-        "\(here: "hc-drive import") of a good copy, or \(here: "hc-drive get --peer KEY@ADDRESS DRIVE"), brings back a file of the store; "
-          + "`hc-log clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)` gives it up"
+        "to recover a lost file of the store, run \(here: "hc-drive import") on a good copy, or "
+          + "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE"); to give the file up, run `hc-log "
+          + "clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)`"
       ]
     }
     return []
@@ -152,7 +154,8 @@ extension BackupCommand {
     if let newCluster {
       let key = newCluster == "same-key" ? "the same key" : "a new key"
       try output.line(
-        "if all nodes are lost, `registry-admin restore --new-cluster` makes a registry of it, with \(key)")
+        "if all nodes are lost, `registry-admin restore --new-cluster` "
+          + "rebuilds the registry from this backup, with \(key)")
     }
     try output.flush()
   }

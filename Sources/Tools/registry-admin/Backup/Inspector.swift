@@ -37,7 +37,7 @@ final class Inspector {
     return ToolError(
       .integrity, "\(path) is damaged (\(detail))" + (damage.isEmpty ? "" : ": \(summary)"),
       hints: [
-        "--allow-damage saves what can be read; a store restored from it fetches the rest from peers",
+        "--allow-damage saves what can be read; a store restored from such a backup fetches the rest from peers",
         "or restore another backup",
       ])
   }

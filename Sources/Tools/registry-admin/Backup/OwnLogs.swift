@@ -31,50 +31,56 @@ struct OwnLogs {
   }
 
   func warnOfBackupWithoutKeys() {
-    Messages.warning("the backup has no secrets, so a store that is restored from it can never write \(text)")
+    Messages.warning("the backup has no secrets, so a store that is restored from it can never write to \(text)")
     Messages.hint(
-      "\(here: "registry-admin backup --with-secrets FILE") keeps their keys; a restore then needs --resurrect")
+      "\(here: "registry-admin backup --with-secrets FILE") also saves the keys "
+        + "for writing; restore such a backup with --resurrect")
   }
 
   func warnOfLostKeys(at path: String) {
     let store = " --store " + SafeText.word(path)
-    Messages.warning("the restored store has new secrets, so it can read but never write \(text)")
+    Messages.warning("the restored store has new secrets, so it can read but never write to \(text)")
     if hasDrives {
       Messages.hint(
-        "to go on with a drive under a new key, which its readers then need: `hc-drive get\(store) DRIVE -o FOLDER`, "
-          + "`hc-drive create\(store) NEW`, `hc-drive import\(store) FOLDER NEW`")
+        "to keep writing, copy a drive to a new drive, and give its readers the new key: `hc-drive get\(store) "
+          + "DRIVE -o FOLDER`, `hc-drive create\(store) NEW`, `hc-drive import\(store) FOLDER NEW`")
     }
     if hasLogs {
       Messages.hint(
-        "to go on with a log under a new key: `hc-log create\(store) NEW`, then pipe "
+        "to keep writing, copy a log to a new log with a new key: `hc-log create\(store) NEW`, then pipe "
           + "`hc-log cat\(store) --length-prefixed LOG` into `hc-log append\(store) --length-prefixed NEW`")
     }
     Messages.hint(WriteGuard.keepingKeys)
   }
 
   func warnOfDoubt(at path: String) {
-    Messages.warning("peers may have more of \(text): nothing is written before that is settled")
+    Messages.warning(
+      "peers may have newer blocks of \(text), so writes there are refused "
+        + "until you fetch those blocks or confirm that none exist")
     for hint in settling(at: path) { Messages.hint(hint) }
   }
 
   func adviseAfterAdoption(at path: String) {
     guard !isInDoubt else { return warnOfDoubt(at: path) }
     Messages.hint(
-      "if the old store wrote \(text) after the copy was made, fetch that before you write: "
-        + "`hc-log replicate --store \(SafeText.word(path)) --peer KEY@ADDRESS`")
+      "if the old store wrote to \(text) after the copy was made, fetch those changes before you "
+        + "write: `hc-log replicate --store \(SafeText.word(path)) --peer KEY@ADDRESS`")
   }
 
   func finding(at path: String) -> Finding? {
     guard isInDoubt else { return nil }
     return .warn(
-      "logs", "the store comes from a backup or an older copy, and writes no log of which peers may have more",
-      hint: "`hc-log confirm --store \(SafeText.word(path))` lists them; " + settling(at: path).joined(separator: "; "))
+      "logs",
+      "the store comes from a backup or an older copy, so it refuses to "
+        + "write to logs of which peers may have newer blocks",
+      hint: "`hc-log confirm --store \(SafeText.word(path))` lists those logs; "
+        + settling(at: path).joined(separator: "; "))
   }
 
   private func settling(at path: String) -> [String] {
     let store = " --store " + SafeText.word(path)
     return (hasDrives ? ["`hc-drive ls\(store) --peer KEY@ADDRESS DRIVE` fetches the newer versions of a drive"] : [])
       + (hasLogs ? ["`hc-log replicate\(store) --peer KEY@ADDRESS LOG` fetches the newer blocks of a log"] : [])
-      + ["if no peer has more of any: `hc-log confirm\(store) --all`"]
+      + ["if no peer has newer blocks, allow writing again with `hc-log confirm\(store) --all`"]
   }
 }

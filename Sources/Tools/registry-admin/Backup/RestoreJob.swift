@@ -73,9 +73,11 @@ extension RestoreCommand {
     }
     try output.flush()
     guard ids.isEmpty, refs.isEmpty else { return }
-    Messages.note("the cluster already has what was asked for from snapshot \(found.number)")
+    Messages.note(
+      "nothing to restore: the cluster already has everything that you requested from snapshot \(found.number)")
     Messages.hint(
-      "for a version that was deleted before it, give --model \(SafeText.word(name))@ID or --snapshot NUMBER")
+      "to restore a version that was deleted before that snapshot, pass "
+        + "--model \(SafeText.word(name))@ID or --snapshot NUMBER")
   }
 
   private func report(_ manifest: BackupManifest, _ number: UInt64?, _ path: String, _ restored: Restored?) throws {
@@ -106,7 +108,7 @@ extension RestoreCommand {
       let age = Age.text(since: manifest.created)
       try output.line(
         (number.map { "snapshot \($0): " } ?? "") + "\(manifest.summary), backed up \(age)")
-      if isDryRun { try output.line("the archive is sound") }
+      if isDryRun { try output.line("the backup is intact") }
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }
       if let old = manifest.nodeOptions {
@@ -124,13 +126,15 @@ extension RestoreCommand {
       let old = manifest.server.map { "from \(options.text($0)) " } ?? ""
       Messages.warning("the server key has changed \(old)to \(options.text(server))")
       Messages.hint(
-        "give the new one to callers (--server) and other nodes (--peer); "
-          + "if a permissions file names the old one, replace it there"
+        "give the new key to callers (--server) and other nodes (--peer); if a "
+          + "permissions file contains the old key, replace it there"
       )
     }
     guard let old = manifest.local, restored.keys.local != nil else { return }
     switch mode {
-    case .reader: Messages.hint("this is a new node that can only read; \(options.text(old)) was the old one")
+    case .reader:
+      Messages.hint(
+        "the restored store is a new node, which can only read; the old node's local key was \(options.text(old))")
     case .writer:
       if let command = restored.admission { Messages.hint("run this on an indexer: `\(command)`") }
     case .newCluster:
@@ -141,8 +145,9 @@ extension RestoreCommand {
     }
     guard restored.isAlone else { return }
     Messages.warning(
-      "\(options.text(old)) was the only indexer: if it never runs again, no node can make this one a writer")
-    Messages.hint("if it is lost, restore with --new-cluster instead")
+      "the old node \(options.text(old)) was the only indexer: if it never runs "
+        + "again, no node can add the restored node as a writer")
+    Messages.hint("if the old node is lost, restore with --new-cluster instead")
   }
 }
 

@@ -8,18 +8,18 @@ extension Checkup {
     if let problem = SQLiteLibrary.problem {
       return .fail(
         "sqlite", .localIO, problem + "; the store is not checked",
-        hint: "install a newer SQLite, or a package of these tools, which contains its own")
+        hint: "install a newer SQLite, or a package of hypertools, which includes its own SQLite")
     }
     let version = SQLiteLibrary.version
     guard SQLiteLibrary.losesCommits else {
-      return .ok("sqlite", "SQLite \(version) keeps everything that is committed")
+      return .ok("sqlite", "SQLite \(version) does not have the bug that loses commits")
     }
     return .warn(
       "sqlite",
-      "SQLite \(version) can lose commits when one program empties the write-ahead log while another one commits; "
-        + "these tools never do both at once",
-      hint: "do not open store.db with other programs while a node runs, not even with sqlite3; "
-        + "SQLite 3.51.3, 3.50.7 and 3.44.6 have no such fault")
+      "SQLite \(version) can lose commits when one process empties the write-ahead log "
+        + "while another process commits; hypertools never does both at once",
+      hint: "do not open store.db with other applications while a node runs, not even with "
+        + "sqlite3; SQLite 3.51.3, 3.50.7 and 3.44.6 do not have this bug")
   }
 
   /// Whether the database has the tables and indexes of a store, and nothing else.
@@ -30,14 +30,18 @@ extension Checkup {
       let text = "\(difference)"
       guard difference.kind == .foreign else {
         return .fail(
-          "schema", .integrity, text, hint: "back up this store and restore the backup: the new store is correct")
+          "schema", .integrity, text,
+          hint: "to repair this, back up the store and restore the backup: the "
+            + "restored store has correct tables and indexes")
       }
       let file = SafeText.word(directory + "/store.db")
       let statement = SafeText.word("DROP \(difference.type.uppercased()) \"\(difference.name)\"")
-      let hint = "when no node runs: `sqlite3 \(file) \(statement)`"
+      let hint = "stop the node, then run `sqlite3 \(file) \(statement)`"
       // Our current programs ignore triggers. Other programs and earlier versions run them.
       return difference.type == "trigger"
-        ? .fail("schema", .integrity, text + ": other programs that write to the store would run it", hint: hint)
+        ? .fail(
+          "schema", .integrity, text + ": other applications that write to the store would run this trigger", hint: hint
+        )
         : .warn("schema", text, hint: hint)
     }
   }

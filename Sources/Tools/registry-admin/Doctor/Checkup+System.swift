@@ -1,3 +1,4 @@
+import Basics
 import CSQLite
 import CSodium
 import Corestore
@@ -19,7 +20,9 @@ extension Checkup {
     findings.append(
       System.sibling("rpc-serve") != nil || RunCommand.isOnPath("rpc-serve")
         ? .ok("programs", "rpc-serve was found")
-        : .warn("programs", "rpc-serve is neither beside registry-admin nor on the PATH", hint: "`run` needs it"))
+        : .warn(
+          "programs", "rpc-serve is neither in the folder of registry-admin nor on the PATH",
+          hint: "install rpc-serve, which registry-admin needs to run a node"))
     do {
       _ = try Settings()
       findings.append(.ok("settings", "the configuration can be read"))
@@ -31,7 +34,8 @@ extension Checkup {
       let text = limit.rlim_cur == rlim_t.max ? "no limit on open files" : "\(limit.rlim_cur) files may be open at once"
       findings.append(
         limit.rlim_cur < 256
-          ? .warn("limits", text, hint: "raise it with `ulimit -n 1024` before the node starts") : .ok("limits", text))
+          ? .warn("limits", text, hint: "raise the limit with `ulimit -n 1024` before you start the node")
+          : .ok("limits", text))
     }
     return findings
   }
@@ -54,14 +58,14 @@ extension Checkup {
     if info.st_uid != geteuid() {
       findings.append(
         .warn(
-          "folder", "\(directory) belongs to user \(info.st_uid), this is user \(geteuid())",
-          hint: "run the tools as the node's user, who may be unable to use files made by others"))
+          "folder", "\(directory) belongs to user \(info.st_uid), but this command runs as user \(geteuid())",
+          hint: "run the tools as the node's user; otherwise they may create files that the node cannot use"))
     }
     if access(directory, W_OK) != 0 {
       findings.append(
         .fail(
           "folder", .localIO, "\(directory) cannot be written by this user",
-          hint: "check its permissions and how it is mounted; this user can at most read the store"))
+          hint: "check the folder's permissions and mount options; this user can at most read the store"))
     }
     if let name = Self.fileSystem(of: Setup.absolute(directory)), Self.networkFileSystems.contains(name) {
       findings.append(
@@ -109,7 +113,7 @@ extension Checkup {
     }
     let findings = [Self.mode(of: folder, 0o700)] + names.sorted().map { Self.mode(of: "\(folder)/\($0)", 0o600) }
     let bad = findings.compactMap(\.self)
-    return bad.isEmpty ? [.ok("secrets", "only their owner can read them (\(names.count))")] : bad
+    return bad.isEmpty ? [.ok("secrets", "only the owner can read the secrets (\(counted(names.count, "file")))")] : bad
   }
 
   private static func mode(of path: String, _ wanted: mode_t) -> Finding? {

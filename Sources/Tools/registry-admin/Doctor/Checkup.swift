@@ -44,7 +44,7 @@ struct Checkup {
     try location.resolve().sync == .full
       ? .ok("sync", "a commit counts as done only after it is on disk")
       : .warn(
-        "sync", "sync is normal: a power failure may undo the newest commits of this node",
+        "sync", "--sync is set to normal, so a power failure may undo the newest commits of this node",
         hint: "to prevent that, use --sync full or unset HYPERTOOLS_SYNC")
   }
 
@@ -80,10 +80,10 @@ struct Checkup {
     try report(
       log > limit
         ? .warn(
-          "wal", "the write-ahead log has \(sizeText(log))",
+          "wal", "SQLite's write-ahead log has grown to \(sizeText(log))",
           hint:
             "look for a process that has been reading for very long: it keeps SQLite from emptying its write-ahead log")
-        : .ok("wal", "the write-ahead log has \(sizeText(log))"))
+        : .ok("wal", "SQLite's write-ahead log takes \(sizeText(log))"))
     let disk = space(UInt64(clamping: health.freeDiskSpace), store: size)
     try report(disk)
     if health.problems.isEmpty, let finding = history(store, isShort: disk.result != .ok) { try report(finding) }
@@ -135,7 +135,7 @@ struct Checkup {
           blocks += check.blocks
           problem = check.problems.first?.text
         } else if try !store.read({ try store.get(key: record.key, isReadOnly: true).isHeadSound() }) {
-          problem = "the signature does not match the head"
+          problem = "the log's newest signature does not match its stored state"
         }
         if let problem {
           isSound = false
@@ -146,13 +146,16 @@ struct Checkup {
           try report(
             .fail(
               "log", .integrity,
-              "\(name) is frozen: two conflicting signatures were seen, and it accepts no more blocks",
+              "the log \(name) is frozen and accepts no more blocks, because "
+                + "two conflicting signatures were seen for it",
               hint: "\(here: "hc-log verify \(name)") shows more; restore a backup"))
         }
         for file in try store.lostFiles(of: record.key) where file.condition != .damaged {
           guard let problem = file.problem else { continue }
           try report(
-            .warn("log", "\(name): \(problem)", hint: "\(here: "hc-drive info") says how the store finds it again"))
+            .warn(
+              "log", "\(name): \(problem)",
+              hint: "\(here: "hc-drive info") says how to make the file available to the store again"))
         }
       } catch let error as any ToolErrorConvertible {
         isSound = false
@@ -165,7 +168,7 @@ struct Checkup {
         "logs",
         isThorough
           ? "\(counted(records.count, "log")), \(counted(blocks, "block")): all hashes and signatures are correct"
-          : "\(counted(records.count, "log")): the signatures of all heads are correct"))
+          : "\(counted(records.count, "log")): the newest signature of each log is correct"))
   }
 
   // MARK: Registry

@@ -27,7 +27,7 @@ enum FindingsText {
     let passed = checks(of: findings).filter { check in !notable.contains { $0.check == check } && check != "verdict" }
     if !passed.isEmpty {
       try output.line("ok    " + passed.joined(separator: ", "), hangingBy: 6)
-      try output.line("      (--full shows what each of these has found)")
+      try output.line("      (--full shows the result of each of these checks)")
     }
     guard findings.contains(where: { $0.health?.hasWarnings == true }) else { return }
     try output.line("\(here: "registry-admin status") shows all warnings about the node.", hangingBy: 0)

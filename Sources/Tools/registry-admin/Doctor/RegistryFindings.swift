@@ -53,8 +53,10 @@ struct RegistryFindings {
       let moved = NodeWait.newAddressAdvice
       let hint =
         problem.knownReason == .silent
-        ? "start it; \(moved); if it is permanently lost, \(here: "registry-admin rotate \(options.text(problem.keys[0])) NEW")"
-        : "start the missing indexers; \(moved); if they are permanently lost, \(here: "registry-admin recover-quorum --dry-run")"
+        ? "start that member; \(moved); if it is permanently lost, replace it with "
+          + "\(here: "registry-admin rotate \(options.text(problem.keys[0])) NEW")"
+        : "start the missing indexers; \(moved); if they are permanently lost, run "
+          + "\(here: "registry-admin recover-quorum --dry-run")"
       return Finding.warn("members", report.text(of: problem), hint: hint)
     }
     guard problems.isEmpty else { return problems }
@@ -82,7 +84,7 @@ struct RegistryFindings {
     guard !report.problems.isEmpty else { return .ok("verdict", "the node runs and reports no problem") }
     let reasons = Set(report.problems.map(\.reason)).sorted().joined(separator: ", ")
     return .warn(
-      "verdict", "an operator must act: \(reasons)",
+      "verdict", "these problems need an operator: \(reasons)",
       hint: report.isRunning
         ? nil : "no node is running on this store: \(SavedOptions.startCommand(for: report.storage)) starts it")
   }

@@ -113,7 +113,7 @@ struct HealthSummary {
     let still = hasProblem ? "still " : ""
     return switch (signing, storedWrites) {
     case (.works, _): "Writes are \(still)signed."
-    case (.worksWithoutThisNode, _): "The others \(still)sign writes."
+    case (.worksWithoutThisNode, _): "Other nodes \(still)sign writes."
     case (.stopped, _): "Writes here are not being signed."
     case (.unknown, .signed): "Writes so far are signed."
     case (.unknown, .partlyUnsigned): "Some writes are not signed yet."

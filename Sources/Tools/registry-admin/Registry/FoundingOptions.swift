@@ -25,13 +25,16 @@ struct FoundingOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Trust the signed state of this system key, instead of the node that created the database.", valueName: "key"))
+      "Trust the signed state that this system key identifies, instead of "
+        + "trusting the node that created the database.", valueName: "key"))
   var system: KeyArgument?
 
   @Option(help: ArgumentHelp("Create a database of your own from this schema file.", valueName: "file"))
   var schema: String?
 
-  @Flag(name: .customLong("no-create"), help: "Never create a database: refuse an empty store, unless the node joins.")
+  @Flag(
+    name: .customLong("no-create"),
+    help: "Never create a database: fail if the store is empty, unless the node joins a cluster.")
   var neverCreates = false
 
   func validate() throws {
@@ -64,7 +67,7 @@ struct FoundingOptions: ParsableArguments {
       throw ToolError(
         error == .tooNew ? .incompatible : .usage, "\(joinFile ?? "--join"): \(error)",
         hint: "copy the whole text that `registry-admin invite` printed on a member"
-          + (joinFile == nil ? "; --join-file takes a file" : ""))
+          + (joinFile == nil ? "; to read the invitation from a file, use --join-file" : ""))
     }
   }
 }

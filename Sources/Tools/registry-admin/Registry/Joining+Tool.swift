@@ -19,11 +19,14 @@ extension Invitation {
     } catch let failure as Joining.Failure {
       let (status, hints): (ExitStatus, [String]) =
         switch failure {
-        case .ownInvitation: (.usage, ["use it on the new node, or with another --store"])
+        case .ownInvitation: (.usage, ["use the invitation on the new node, or with another --store"])
         case .unreachable:
           (
             .temporary,
-            ["is that node running, and does its firewall allow that port?", "its --advertise names another address"]
+            [
+              "check that the inviting node is running, and that its firewall allows that port",
+              "if the address is wrong, start the inviting node with --advertise and the correct address",
+            ]
           )
         case .notAdded(_, isFinal: false): (.temporary, ["run the same command again"])
         case .notAdded: (.refused, ["`registry-admin invite` on a member prints a new invitation"])
@@ -37,6 +40,6 @@ extension Invitation {
   }
 
   static func needlessHint(_ option: String) -> String {
-    "the store has a database already, and starts with that if you leave out \(option)"
+    "the store already has a database; to start with that database, leave out \(option)"
   }
 }

@@ -18,8 +18,8 @@ extension RegistryNode {
   /// The newest definition, signed or not.
   func newestDefinition() throws -> Definition {
     let unknown = ToolError(
-      .temporary, "the node has not got the schema from its peers yet",
-      hint: "let it run; \(here: "registry-admin status") shows what it waits for")
+      .temporary, "the node has not received the schema from its peers yet",
+      hint: "keep the node running; \(here: "registry-admin status") shows what it is waiting for")
     guard base.info.members > 0 else { throw unknown }
     do { return try records.definition() } catch LogError.blockNotAvailable { throw unknown }
   }

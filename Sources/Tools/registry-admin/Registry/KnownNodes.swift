@@ -71,7 +71,8 @@ struct KnownNodes {
     check.isSilent = { presence($0) == .silent }
     check.heardNodes = { Array(nodes.values) }
     check.onUnknownCopies = {
-      Messages.warning("blocks of the view are missing, so nothing shows whether it has the last replica of a version")
+      Messages.warning(
+        "cannot check whether the member holds the last replica of a version, because blocks of the view are missing")
     }
     return check
   }
@@ -107,14 +108,14 @@ struct KnownNodes {
   func roomWarnings(at node: RegistryNode, except leaving: Fixed32?, _ options: OutputOptions) throws -> [String] {
     let check = check(at: node)
     var warnings = try check.membersWithoutRoom().filter { $0 != leaving }.map {
-      "\(beside(options.text($0))) has no space left on its disk, and follows the change only when it has some"
+      "\(beside(options.text($0))) has a full disk, and will apply the change only when it has free space again"
     }
     guard let size = node.directory.map({ Room.taken(by: $0 + "/store.db") }), size >= Self.largeStoreByteCount else {
       return warnings
     }
     warnings += try check.membersThatCopyViews().filter { $0 != leaving }.map {
-      "\(beside(options.text($0))) runs an earlier release, which copies the database at this change: "
-        + "it stops signing unless up to \(sizeText(2 * size)) are free on its disk"
+      "\(beside(options.text($0))) runs an earlier release, which copies the database when the indexers "
+        + "change: it needs up to \(sizeText(2 * size)) of free disk space, or it stops signing"
     }
     return warnings
   }
@@ -172,6 +173,6 @@ struct KnownNodes {
     }
     throw ToolError(
       .usage, "\(found.count) nodes are called \(name): \(texts.joined(separator: ", "))",
-      hints: ["use the key", "`rpc-serve --name` gives a node another name"])
+      hints: ["give the node's local key instead of its name", "`rpc-serve --name` gives a node another name"])
   }
 }

@@ -50,8 +50,9 @@ struct KnownSchema {
   var gaps: [(text: String, remedy: String)] {
     let indexes =
       incomplete.isEmpty && unerased.isEmpty && isUnfinished
-      ? ["a dropped index is not empty yet"] : incomplete.map { "a new index of \($0) does not have all records yet" }
-    return indexes.map { ($0, "\(here: "registry-admin schema set") with the current schema completes it") }
+      ? ["a dropped index has not been fully deleted yet"]
+      : incomplete.map { "a new index of \($0) does not have all records yet" }
+    return indexes.map { ($0, "to finish the work, run \(here: "registry-admin schema set") with the current schema") }
       + unerased.map(SchemaDropCommand.unerased)
   }
 }
@@ -76,12 +77,13 @@ extension Definition {
   func warnOfMissingPrograms(in directory: String, hasPeers: Bool = false) {
     for line in wrongPrograms(in: directory) { Messages.warning(line) }
     let missing = missingPrograms(in: directory)
-    for path in missing { Messages.warning("the database needs the executable \(path)") }
+    for path in missing { Messages.warning("the executable \(path) is missing, and the database needs it") }
     if !missing.isEmpty { Messages.hint(hasPeers ? Self.fetchAdvice : Self.programAdvice) }
   }
 
   static let fetchAdvice =
-    "\(here: "registry-admin fetch-programs") gets a pinned program from another member; copy any other there"
+    "\(here: "registry-admin fetch-programs") downloads pinned programs from other "
+    + "members; copy a program that is not pinned to that path yourself"
   private static let programAdvice =
-    "copy it there, at every member: a node waits at the first operation whose program it lacks"
+    "copy the executable into the store of every member: a node waits at the first operation whose program is missing"
 }

@@ -56,7 +56,7 @@ struct Membership {
     if change != .remove, verdict?.isFinal == true, !options.json, !startsNode,
       NodeLock.holder(directory: directory) == nil
     {
-      Messages.hint("no node runs on this store: start it, or the new writer does not hear of this")
+      Messages.hint("this store's node is not running: start it, or the new writer will not learn of the change")
     }
   }
 
@@ -117,7 +117,8 @@ struct Membership {
       try output.line(
         verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:", naming: names)
       if !verdict.isFinal {
-        try output.line(startsNode ? "it waits for the other indexers" : plan.nodes.beside(verdict.wait), naming: names)
+        try output.line(
+          startsNode ? "it is waiting for the other indexers" : plan.nodes.beside(verdict.wait), naming: names)
       }
     } else {
       try output.line("would \(words.deed)", naming: names)
@@ -131,8 +132,8 @@ struct Membership {
     }
     if change == .remove, plan.isPending {
       Messages.hint(
-        "it was withdrawn before it wrote anything; if it writes all the same, it becomes an indexer, and you must remove "
-          + "it again")
+        "the node was removed before it wrote anything; if it still writes later, "
+          + "it becomes an indexer, and you must remove it again")
     }
     access?.warn(plan.nodes)
   }
@@ -147,7 +148,10 @@ struct Membership {
     case (.addPlain, nil):
       ("add writer \(key) without a vote", "addition", "Successfully added the new writer \(key), without a vote.")
     case (.addPlain, _?):
-      ("take the vote of \(key)", "loss of the vote", "Successfully took the vote of \(key). It remains a writer.")
+      (
+        "remove the vote of \(key)", "removal of the vote",
+        "Successfully removed the vote of \(key). It remains a writer."
+      )
     }
   }
 }

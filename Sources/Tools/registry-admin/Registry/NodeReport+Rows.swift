@@ -35,7 +35,7 @@ extension NodeReport {
     rows.add("storage", storageText, as: .detail)
     rows.add("node", nodeText, as: isStaged ? .fact : .detail)
     let name = keys.local.flatMap { nodes.name($0) ?? nodes.storedNames[$0] }
-    rows.add("name", name ?? "none: it gets one when the node runs", as: .detail)
+    rows.add("name", name ?? "none until the node first runs", as: .detail)
     for address in listening { rows.add("address", SafeText.line(address), as: .detail) }
     if let advertised = status.live?.addresses, !advertised.allSatisfy(listening.contains) {
       rows.add("advertised as", SafeText.line(advertised.joined(separator: ", ")))
@@ -50,7 +50,8 @@ extension NodeReport {
     rows.add("database view key", options.text(keys.view), as: .detail)
     rows.add("system key", options.text(keys.system), as: .detail)
     rows.add("RPC server public key", keys.serverText(options), as: keys.server == nil ? .warning : .detail)
-    let readers = status.isPrivate ? "members and named keys and tokens: it is private" : "all who reach a node"
+    let readers =
+      status.isPrivate ? "only members, and permitted keys and tokens (private)" : "anyone who can reach a node"
     rows.add("readers", readers, as: .detail)
     for expiry in status.grantExpiries where expiry.isNear { rows.add("expiry", expiry.text, as: .warning) }
   }
@@ -84,7 +85,7 @@ extension NodeReport {
     if let history = space.history, history.isNotable { rows.add("to free space", advise(history.advice())) }
     if let scrub = status.live?.scrub, scrub.time != nil || scrub.damageCount > 0 {
       let isSound = scrub.damageCount == 0
-      let findings = isSound ? "no damage" : "\(scrub.damageCount) damaged, \(scrub.lostCount) not mended yet"
+      let findings = isSound ? "no damage" : "\(scrub.damageCount) damaged, \(scrub.lostCount) not repaired yet"
       rows.add("scrubbed", "\(Age.text(since: scrub.time)): \(findings)", as: isSound ? .detail : .warning)
     }
     if let job = status.live?.backup { rows.add("backup", job.text, as: Self.kind(of: job)) }
@@ -113,7 +114,7 @@ extension NodeReport {
     addStopVerdicts(to: &rows, options)
     if let reach = status.live?.reach { rows.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {
-      rows.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
+      rows.add("turned away", "\(count) since the start: too many clients connected through the DHT at once")
     }
     // The wait for a peer names each of them with its state.
     let waitsForPeer = status.waits.contains { $0.knownReason == .peer }
@@ -135,7 +136,8 @@ extension NodeReport {
     let key = options.text(node.key)
     let advice =
       lost.map {
-        "`registry-admin rotate \(options.text($0.key)) \(key)` puts it in place of the silent member of that name"
+        "`registry-admin rotate \(options.text($0.key)) \(key)` lets it "
+          + "replace the silent member that has the same name"
       }
       ?? (status.members.contains { $0.key == node.key } ? "it was removed; " : "")
       + "`registry-admin add-writer \(key)` adds it"
@@ -147,7 +149,7 @@ extension NodeReport {
     for problem in status.memberProblems { rows.add("problem", text(of: problem), as: .detail) }
     let loss: StatusRows.Kind = lostProtections.problems.isEmpty ? .warning : .problem
     for text in lostProtections.texts { rows.add("unprotected", SafeText.line(text), as: loss) }
-    if let remedy = lostProtections.remedy { rows.add("to mend", SafeText.line(advise(remedy)), as: loss) }
+    if let remedy = lostProtections.remedy { rows.add("to fix", SafeText.line(advise(remedy)), as: loss) }
     if status.waits.isEmpty { rows.add("waits for", status.waitsText, as: .detail) }
     for wait in shownWaits { rows.add("waits for", text(of: wait), as: Self.kind(of: wait)) }
   }

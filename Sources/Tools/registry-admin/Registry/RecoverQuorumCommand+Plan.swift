@@ -90,7 +90,7 @@ extension RecoverQuorumCommand {
     }
     let named = try Set(lost.map { try nodes.find($0, options, suits: indexers.contains) })
     if let local = evidence.localKey, named.contains(local) {
-      throw ToolError(.usage, "\(nodes.beside(options.text(local))) is this node, which is not lost")
+      throw ToolError(.usage, "\(nodes.beside(options.text(local))) is this node, so it cannot be named as lost")
     }
     return named
   }
@@ -99,12 +99,13 @@ extension RecoverQuorumCommand {
   private func unnamed(_ silent: Set<Fixed32>, _ nodes: KnownNodes) -> ToolError {
     let names = silent.sorted(by: <).map { nodes.name($0) ?? options.text($0) }.joined(separator: " ")
     return ToolError(
-      .usage, "name all permanently lost indexers",
+      .usage, "no indexers were given: name all indexers that are permanently lost",
       hints: silent.isEmpty
-        ? ["all are up; \(here: "registry-admin status") shows what the node waits for"]
+        ? ["all indexers are up; \(here: "registry-admin status") shows what the node is waiting for"]
         : [
           NodeWait.newAddressAdvice,
-          "if these are the lost ones, first run \(here: "registry-admin recover-quorum --dry-run \(names)")",
+          "if the silent indexers are the lost ones, first run "
+            + "\(here: "registry-admin recover-quorum --dry-run \(names)")",
         ])
   }
 }

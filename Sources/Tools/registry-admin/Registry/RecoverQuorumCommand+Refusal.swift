@@ -12,11 +12,12 @@ extension RecoverQuorumCommand {
     case .hasMajority(let before):
       return ToolError(
         .refused,
-        "\(before.up.count) of \(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up "
-          + "and can decide: \(names(before.up))",
+        "the cluster still has a majority, because \(before.up.count) of "
+          + "\(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up: "
+          + "\(names(before.up))",
         hints: [
           "\(here: "registry-admin rotate LOST NEW") replaces a lost indexer while a majority is up",
-          "--force continues without the ones you named anyway",
+          "--force continues anyway, without the indexers that you named",
         ])
     case .unmeasured:
       return ToolError(
@@ -42,24 +43,31 @@ extension RecoverQuorumCommand {
     switch obstacle {
     case .notAnIndexer(let key):
       ToolError(
-        .refused, "\(nodes.beside(options.text(key))) is not an indexer, so nothing waits for it",
+        .refused, "\(nodes.beside(options.text(key))) is not an indexer, so signing does not depend on it",
         hint: try node.isPlainWriter(key)
-          ? "leave it out: it has no vote, and \(here: "registry-admin remove-writer") removes it afterwards"
+          ? "leave that member out, because it has no vote; remove it afterwards "
+            + "with \(here: "registry-admin remove-writer")"
           : "\(here: "registry-admin status") lists the indexers")
     case .lacksViews:
       ToolError(
-        .temporary, "this node lacks blocks of the views from which the others would continue",
-        hint: "start the node and let its peers connect, or run this on another remaining node")
+        .temporary,
+        "this node lacks blocks of the view or the system log that the remaining indexers need in order to continue",
+        hint: "start the node and let its peers connect, or run this command on another remaining node")
     case .witness(let key):
       ToolError(
-        .temporary, "\(nodes.beside(options.text(key))) may have more of this node's log",
-        hint: "start both nodes, and run this again when this one can write; if that member is lost, name it too")
+        .temporary,
+        "the member \(nodes.beside(options.text(key))) may have blocks of this node's log that this node has lost",
+        hint: "start both nodes, and run this command again when this node can "
+          + "write; if that member is lost, name it as lost too")
     case .peerHasMoreOfLog:
-      ToolError(.temporary, "a peer has more of this node's log", hint: "run this again when the node has fetched it")
+      ToolError(
+        .temporary, "a peer has blocks of this node's own log that this node lacks",
+        hint: "run this command again when the node has fetched those blocks")
     case .logEndMissing:
       ToolError(
-        .refused, "the end of this node's log is missing: log entries of other members refer to it",
-        hint: "run this at another remaining node, or make a backup here and run `registry-admin restore --new-cluster`"
+        .refused, "this node has lost the end of its own log, and log entries of other members refer to the lost part",
+        hint: "run this command at another remaining node, or make a backup here "
+          + "and run `registry-admin restore --new-cluster`"
       )
     }
   }

@@ -28,7 +28,7 @@ extension RecoverQuorumCommand {
     let names = plan.evidence.nodes.shortNames(options)
     let lost = plan.recovery.lost.map { text($0, plan) }.joined(separator: ", ")
     guard let replacement = plan.recovery.replacement else {
-      try output.line("The \(plan.noun) already decides without \(lost).", naming: names)
+      try output.line("The \(plan.noun) already works without \(lost).", naming: names)
       try output.flush()
       return try hintAtRemoval(plan)
     }
@@ -36,12 +36,12 @@ extension RecoverQuorumCommand {
     if let result {
       try output.line("The \(plan.noun) continues without \(lost).", naming: names)
       if !result.verdict.isFinal {
-        let opening = output.isBrief ? "The change is not final yet:" : "It"
-        try output.line(plan.evidence.nodes.beside("\(opening) \(result.verdict.wait)."), naming: names)
+        try output.line(
+          plan.evidence.nodes.beside("The change is not final yet: \(result.verdict.wait)."), naming: names)
       }
       try output.line(
-        "The database view key is now \(options.text(result.viewKey)). "
-          + "Readers with --base follow; JavaScript readers of the old view key get nothing new.", naming: names)
+        "The database view key is now \(options.text(result.viewKey)). Readers that use --base switch to "
+          + "it automatically; JavaScript readers of the old view key get no more updates.", naming: names)
     } else if !lost.isEmpty {
       try output.line("would continue without \(lost):", naming: names)
       try tell(plan, names, to: output)
@@ -50,20 +50,24 @@ extension RecoverQuorumCommand {
     guard result != nil else { return }
     if replacement.indexers.count < 3 {
       Messages.hint(
-        "add nodes with \(here: "registry-admin add-writer NEW"), so that the \(plan.noun) can lose one again")
+        "add nodes with \(here: "registry-admin add-writer NEW"), so that the "
+          + "\(plan.noun) can survive the loss of an indexer again")
     }
     if plan.recovery.outdated.isEmpty {
       let decider =
         replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
       let (returning, them) =
-        plan.recovery.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
+        plan.recovery.lost.count == 1
+        ? ("the lost node comes", "it an indexer") : ("the lost nodes come", "them indexers")
       Messages.hint(
-        "if \(returning) back, you need do nothing: the \(plan.noun) takes in what was written there, and `add-writer` makes "
-          + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then \(decider) decides alone"))
+        "if \(returning) back, the \(plan.noun) automatically merges the writes "
+          + "made there, and `add-writer` makes \(them) again"
+          + (replacement.indexers.count > 1 ? "" : "; until then \(decider) is the only indexer"))
     } else {
       Messages.hint(
-        "nodes that do not know this operation stop if they come back; before you remove any, run "
-          + "`registry-admin confirm\(try storeOption()) \(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
+        "lost nodes that do not support this recovery operation will stop if they come back; before "
+          + "you remove any of them, run `registry-admin confirm\(try storeOption()) "
+          + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
       )
     }
     try hintAtRemoval(plan)
@@ -96,10 +100,13 @@ extension RecoverQuorumCommand {
       table.add(
         "given up", "what \(who) wrote after block \(length) of its log and sent to no remaining node")
     }
-    if plan.hasGrants { table.add("check", "`registry-admin grants`, since what is given up may include revocations") }
-    table.add("changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get nothing new")
+    if plan.hasGrants {
+      table.add("check", "`registry-admin grants`, since the writes given up may include revocations")
+    }
     table.add(
-      "first", "make sure that no lost node runs: it would decide separately until it is connected again")
+      "changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get no more updates")
+    table.add(
+      "first", "make sure that no lost node is running: it would sign writes separately until it reconnects")
     table.add("instead", NodeWait.newAddressAdvice)
     try table.write(to: output)
   }

@@ -16,11 +16,12 @@ enum Recovery {
       .temporary,
       "the node may have lost the end of its log, and writes nothing until its peers confirm where the log ends",
       hints: [
-        "start it and let its peers connect; \(here: "registry-admin status") shows what it waits for",
+        "start the node and let its peers connect; \(here: "registry-admin status") shows what it is waiting for",
         NodeWait.newAddressAdvice,
         (try? node.isWriter()) == true
-          ? "if they are lost for good, \(here: "registry-admin recover-quorum --force") continues without them; a node that returns "
-            + "with more of this log then freezes it" : NodeWait.recoveryAdvice,
+          ? "if the peers are lost for good, \(here: "registry-admin recover-quorum --force") continues "
+            + "without them; if a peer later returns with more blocks of this node's log, the log is frozen"
+          : NodeWait.recoveryAdvice,
       ])
   }
 }

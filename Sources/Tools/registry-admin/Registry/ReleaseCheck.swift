@@ -22,7 +22,9 @@ struct ReleaseCheck {
     // Two builds may have one release number, and only the stage for peers sends heartbeats.
     let processes = [report.processID] + report.stages.map(\.processID)
     let outdated = processes.compactMap(\.self).first { ProcessFiles(of: $0).runsReplacedProgram }
-    return outdated.map { "process \($0) of the node runs a program that was replaced after its start" }
+    return outdated.map {
+      "process \($0) of the node still runs an old executable, which was replaced on disk after the process started"
+    }
   }
 
   func warn() {

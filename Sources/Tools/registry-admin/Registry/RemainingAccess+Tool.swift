@@ -16,7 +16,7 @@ extension RemainingAccess {
       let text = QuotedCommand.aimingAll(in: way.text, at: .here)
       Messages.warning(SafeText.line(way.kind == .addedThere ? nodes.beside(text) : text))
       for command in way.commands {
-        Messages.hint("to end \(way.commands.count > 1 ? "one" : "that"), run \(here: command)")
+        Messages.hint("to end \(way.commands.count > 1 ? "part of that access" : "that access"), run \(here: command)")
       }
     }
   }

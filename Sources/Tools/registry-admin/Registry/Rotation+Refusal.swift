@@ -15,10 +15,10 @@ extension RotateCommand {
     case .noMajority(let quorum): stranding(plan, quorum)
     case .successorDown:
       ToolError(
-        .refused, "\(text(plan.new, plan)) is not up, and its vote would be needed at once",
+        .refused, "the new node \(text(plan.new, plan)) is not up, and its vote would be needed immediately",
         hints: [
-          "start first: \(text(plan.new, plan)), \(plan.evidence.text(plan.new))",
-          "--force replaces it anyway; if too few are up, nothing becomes final any more",
+          "first start \(text(plan.new, plan)): \(plan.evidence.text(plan.new))",
+          "--force replaces the member anyway; if too few indexers are up, writes are no longer signed",
         ])
     case .stillUp: living(plan)
     case .member(let refusal): plan.evidence.nodes.error(refusal, options)
@@ -40,7 +40,8 @@ extension RotateCommand {
     }
     let age = Age.text(milliseconds: silence)
     return ToolError(
-      .refused, "\(text(plan.lost, plan)) is up: it was heard of \(age)", hints: hints + ["--live replaces it anyway"])
+      .refused, "the member to replace, \(text(plan.lost, plan)), is still up: it was last heard from \(age)",
+      hints: hints + ["--live replaces it anyway"])
   }
 
   /// The error when too few indexers that can vote would remain.
@@ -60,22 +61,25 @@ extension RotateCommand {
       let silent = down.filter { !unknown.contains($0) }
       if !silent.isEmpty, hints.isEmpty {
         hints.append(
-          "start first: " + silent.map { "\(text($0, plan)), \(plan.evidence.text($0))" }.joined(separator: "; "))
+          "first start these indexers: "
+            + silent.map { "\(text($0, plan)), \(plan.evidence.text($0))" }.joined(separator: "; "))
       }
       if !unknown.isEmpty {
         hints.append(
-          "the program of \(unknown.map { text($0, plan) }.joined(separator: ", ")) does not report that it is up: write "
-            + "something at this node and try again; a vote for it shows which nodes are up")
+          "the software of \(unknown.map { text($0, plan) }.joined(separator: ", ")) sends no heartbeats: "
+            + "write something at this node and try again, because the votes for that write show which nodes are up")
       }
     } else {
-      hints.append("only a running node knows which others are up: start this one, or run the command where one runs")
+      hints.append(
+        "only a running node knows which others are up: start this node, or run the command at a running node")
       if plan.evidence.activity == nil {
-        hints.append("--seen-within 10m counts writers as up if this store recently received something of theirs")
+        hints.append(
+          "pass --seen-within 10m to count a member as up if this store recently received log entries from it")
       }
     }
-    hints.append("--force replaces it anyway; if too few are up, nothing becomes final any more")
+    hints.append("--force replaces the member anyway; if too few indexers are up, writes are no longer signed")
     return ToolError(
-      .refused, "nothing would become final: \(what), but \(known) \(up == 1 ? "is" : "are") known to be up",
+      .refused, "writes would no longer be signed: \(what), but \(known) \(up == 1 ? "is" : "are") known to be up",
       hints: hints)
   }
 

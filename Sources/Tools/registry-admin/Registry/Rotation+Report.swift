@@ -47,7 +47,7 @@ extension RotateCommand {
     }
     try output.flush()
     if plan.refusal == nil, plan.evidence.nodes.isMeasured, !plan.evidence.isMeasuredUp(plan.new) {
-      Messages.hint("\(new) has not been heard of: start it, so that it can take the place of \(lost)")
+      Messages.hint("this node has not heard from \(new): start it, so that it can replace \(lost)")
     }
   }
 }

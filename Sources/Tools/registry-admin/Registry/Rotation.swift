@@ -93,7 +93,7 @@ extension RotateCommand {
       if plan.isDone { return plan }
       throw ToolError(
         .refused, "\(text(lost)) is no longer a writer",
-        hint: "\(here: "registry-admin add-writer \(options.text(new))") adds the new one")
+        hint: "\(here: "registry-admin add-writer \(options.text(new))") adds the new node")
     }
     plan.isPlain = try node.isPlainWriter(lost)
     plan.endsBackups = try nodes.backupsEnd(with: lost, successor: new, at: node)
@@ -103,7 +103,7 @@ extension RotateCommand {
     if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {
       throw ToolError(
         .refused, "\(text(new)) is already a writer",
-        hint: "\(here: "registry-admin remove-writer \(options.text(lost))") removes the other one")
+        hint: "\(here: "registry-admin remove-writer \(options.text(lost))") removes the old member")
     }
     let evidence = plan.evidence
     let replacement: MemberCheck.Replacement

@@ -30,12 +30,13 @@ struct Setup {
     var bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(
-        .usage, "--schema creates a database, and --base joins one",
+        .usage,
+        "--schema creates a new database, so it cannot be combined with joining one through --base or an invitation",
         hint: "to join, leave out --schema: the node gets the schema from its peers")
     }
     let checkpoint = founding.system?.key
     if checkpoint != nil, bootstrap == nil, try !location.hasDatabase() {
-      throw ToolError(.usage, "--system needs --base, or the store of a node")
+      throw ToolError(.usage, "--system requires --base, unless the store already has a database")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
     let cluster = try founding.cluster.read()
@@ -67,13 +68,13 @@ struct Setup {
     let keys = try Keys(node)
     if let checkpoint, [keys.base, keys.view, keys.local, keys.server].contains(checkpoint) {
       throw ToolError(
-        .usage, "--system needs the key of a system core",
-        hint: "`registry-admin status` on a member shows it as the system key")
+        .usage, "--system must be the key of the system log, but a different kind of key was given",
+        hint: "`registry-admin key system` on a member prints the right key")
     }
     if let checkpoint, try node.cannotReach(checkpoint: checkpoint) {
       throw ToolError(
         .refused,
-        "--system names a signed state of another cluster: this node has begun its own, and is its only member",
+        "the --system key belongs to another cluster: this node has started its own cluster, and is the only member",
         hint: Invitation.needlessHint("--system"))
     }
     try perform(setup, on: node, holding: schema.definition)
@@ -91,7 +92,7 @@ struct Setup {
       if let own = schema.own { try output.line("Schema: \(own.title)") }
       try output.line(
         isInvited
-          ? (cluster == nil ? "My invitation is accepted. " : "") + "I become a member once I run."
+          ? (cluster == nil ? "My invitation was accepted. " : "") + "I will become a member once I am started."
           : Self.role(of: node, isPlain: isPlain)
       )
       try keys.write(to: output, options)
@@ -110,14 +111,17 @@ struct Setup {
     schema.own?.warnOfMissingPrograms(in: path)
     if node.isPrivacyUnknown {
       Messages.warning(
-        "the secrets do not say which registry this is, or whether it is private, so the node lets no stranger in")
+        "the store's secrets do not record which registry the node belongs to, or "
+          + "whether it is private, so the node refuses unknown peers")
       if keys.local == keys.base {
         Messages.hint(
-          "if it has not founded the registry, delete store.db again, and run \(here: "registry-admin init --base KEY")"
+          "if this node did not create the registry, delete store.db again, and "
+            + "run \(here: "registry-admin init --base KEY")"
         )
       }
       Messages.hint(
-        "start it with --peer, so that a member can tell it; if no member does, run \(here: "registry-admin privacy public") once it writes again"
+        "start the node with --peer, so that it learns this from a member; if no member answers, run "
+          + "\(here: "registry-admin privacy public") once the node can write again"
       )
     }
     guard !options.json else { return }
@@ -144,10 +148,10 @@ struct Setup {
 
   private static func noDatabase(in folder: String) -> ToolError {
     ToolError(
-      .refused, "\(folder) has no database, and --no-create forbids a new one",
+      .refused, "\(folder) has no database, and --no-create forbids creating one",
       hints: [
         "if the store is on another disk, mount that disk",
-        "to join a cluster, add --join with what `registry-admin invite` prints on a member",
+        "to join a cluster, pass --join with an invitation that `registry-admin invite` prints on a member",
         "if no member is left, `registry-admin restore --new-cluster` starts over from a backup",
         "\(here: "registry-admin init") creates a new, empty database",
       ])
@@ -159,7 +163,8 @@ struct Setup {
     throw ToolError(
       .refused, "the store holds records that `hdb-view apply` has copied, and a new database would hide them",
       hints: [
-        "for a node, name another folder with --store; with --base or --join, it gets the records from its peers",
+        "to run a node, choose another folder with --store; with --base or "
+          + "--join, the node gets the records from its peers",
         "\(here: "registry-admin init") creates a database here anyway",
       ])
   }
@@ -173,7 +178,8 @@ struct Setup {
     guard try !RegistryNode.hasRegistry(store) else { return nil }
     if let holder {
       throw ToolError(
-        .refused, "process \(holder) is waiting for its cluster with this store", hint: "its log says what it waits for"
+        .refused, "the store is in use by process \(holder), which is waiting for the other nodes of its cluster",
+        hint: "the output of that process says what it is waiting for"
       )
     }
     guard let cluster else { return nil }
@@ -196,11 +202,15 @@ struct Setup {
   private func perform(_ setup: NodeSetup, on node: RegistryNode, holding found: Definition?) throws {
     let file = founding.schema ?? ""
     if found == nil, setup.founding != nil, !founding.cluster.isGiven {
-      Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
+      Messages.warning(
+        "the schema file \(file) is ignored: the store belongs to an existing "
+          + "database, and the node gets the schema from its peers")
     }
     do {
       guard try setup.perform(on: node, holding: found) == .earlier else { return }
-      Messages.note("\(file) is not the current schema; \(here: "registry-admin schema show") prints that")
+      Messages.note(
+        "\(file) is an earlier version of the schema; "
+          + "\(here: "registry-admin schema show") prints the current version")
     } catch let mismatch as NodeSetup.Mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"
@@ -208,9 +218,10 @@ struct Setup {
         throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
       }
       throw ToolError(
-        .refused, "the store holds \(held) with another schema than that of \(file)",
+        .refused, "the store holds \(held), whose schema differs from \(file)",
         hints: [
-          "to change it, run \(here: "registry-admin schema set \(SafeText.word(file))"); to keep it, leave out --schema",
+          "to change the schema, run "
+            + "\(here: "registry-admin schema set \(SafeText.word(file))"); to keep the schema, leave out --schema",
           elsewhere,
         ])
     }

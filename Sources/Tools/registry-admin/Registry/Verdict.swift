@@ -30,7 +30,7 @@ struct Verdict {
       return Verdict(
         isFinal: isFinal,
         wait: isRunning
-          ? "it waits for \(status.wait)"
+          ? "it is waiting for \(status.wait)"
           : "no node runs on this store, so the other nodes will not learn of the change")
     }
   }

@@ -23,7 +23,9 @@ struct ProgramDownload {
 
   init(_ request: ProgramRequest, _ store: Corestore, directory: String) throws {
     guard let nodes = LiveStatus.ask(directory: directory).status?.nodes else {
-      throw ToolError(.temporary, "cannot fetch \(request.name): no node answers on this store", hint: "start it first")
+      throw ToolError(
+        .temporary, "cannot fetch \(request.name): the node of this store is not running, or does not answer",
+        hint: "start the node first")
     }
     let (own, socket) = try (RegistryNode.serverKey(in: store), StoreSocket(.tools, of: store, directory: directory))
     (self.request, self.directory) = (request, directory)
@@ -42,7 +44,8 @@ struct ProgramDownload {
     if let (peer, _) = answers.first(where: { $0.answer == .mended }) {
       throw ToolError(
         .refused, "\(peer.name) runs \(request.name).mended in place of the pinned program",
-        hint: "no schema pins that file, so copy it from there into \(StorePrograms.folder(ofStore: directory))")
+        hint: "that file is not pinned and cannot be fetched, so copy it from that "
+          + "node into \(StorePrograms.folder(ofStore: directory))")
     }
     // A peer that has not answered may only be slow.
     for (peer, _) in answers.filter({ $0.answer == .found }) + answers.filter({ $0.answer == nil }) {
@@ -53,14 +56,15 @@ struct ProgramDownload {
     }
     let hints = answers.map { peer, answer in
       switch answer {
-      case .found: "\(peer.name) has sent another file, or only a part"
+      case .found: "\(peer.name) sent a different or incomplete file"
       case .absent, .mended: "\(peer.name) has no executable with that name and hash"
       case .notAllowed: "\(peer.name) gives programs only to members, and to keys that have a permission"
       case nil: "\(peer.name) is not connected, does not answer, or runs an earlier release"
       }
     }
     throw ToolError(
-      .temporary, "no member has sent \(request.name)", hints: hints.isEmpty ? ["no other node is connected"] : hints)
+      .temporary, "could not download the program \(request.name) from any member",
+      hints: hints.isEmpty ? ["no other node is connected"] : hints)
   }
 
   /// - Returns: whether the whole file has arrived, with the pinned hash.
@@ -84,8 +88,8 @@ struct ProgramDownload {
       let start = TransportLoop.now
       guard let reply = try? client.call(NodeMethod.relayProgram.rawValue, peer.server.bytes + request.encoded()) else {
         throw ToolError(
-          .temporary, "cannot fetch \(request.name): the node of this store does not pass on the request",
-          hint: "restart it if it runs an earlier release")
+          .temporary, "cannot fetch \(request.name): the node of this store did not forward the request to its peers",
+          hint: "restart the node if it runs an earlier release")
       }
       if let first = reply.first { return (ProgramRequest.Answer(rawValue: first), reply.dropFirst()) }
       if TransportLoop.now > start + ProgramRequest.probe.milliseconds / 2 {

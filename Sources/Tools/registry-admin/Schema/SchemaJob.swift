@@ -24,7 +24,8 @@ struct SchemaJob {
 
     @Flag(
       name: .customLong("force"),
-      help: "Go on even if members lack a program, or programs or writes may still use a dropped collection.")
+      help:
+        "Proceed even if members lack a program, or if programs or writes may still use the collection to be dropped.")
     var isForced = false
 
     @Flag(
@@ -41,7 +42,9 @@ struct SchemaJob {
   /// How long the indexers may take for each step.
   let milliseconds: Int64
 
-  private static let adding = "\(here: "registry-admin schema add FILE") adds a table, or its schema, to what is there"
+  private static let adding =
+    "\(here: "registry-admin schema add FILE") adds a collection to the "
+    + "existing schema, from a table or a schema file"
 
   private struct Plan {
     var change: SchemaChange
@@ -68,7 +71,7 @@ struct SchemaJob {
     do { try body() } catch LogError.blockNotAvailable {
       throw ToolError(
         .temporary, "the node does not have all blocks of the database yet",
-        hint: "let it fetch them and run this command again, or run it at another writer")
+        hint: "wait until the node has fetched them and run this command again, or run the command at another member")
     }
   }
 
@@ -139,10 +142,14 @@ struct SchemaJob {
   private func tell(_ shortage: ProgramShortage, of definition: Definition, _ nodes: KnownNodes) throws {
     func name(_ key: Fixed32) -> String { nodes.beside(KeyIdentifier.encode(key)) }
     for key in shortage.untold {
-      Messages.warning("\(name(key)) does not say which programs it has: it needs the new ones before they are called")
+      Messages.warning(
+        "\(name(key)) does not report which programs it has: make sure that "
+          + "it has the new programs before they are called")
     }
     guard !shortage.lacking.isEmpty else { return }
-    let text = "members would stop at a new program; as far as this node has heard, \(shortage.text(name))"
+    let text =
+      "members that lack a new program would stop when it is called; as "
+      + "far as this node knows, \(shortage.text(name))"
     guard !command.isForced else { return Messages.warning(text) }
     let lacked = definition.programs.filter { one in shortage.lacking.contains { $0.names.contains(one.fileName) } }
     let pins = Set(lacked.compactMap { one in one.pin.map { "\(one.fileName)=\(Hex.encode($0.bytes))" } }).sorted()
@@ -150,8 +157,10 @@ struct SchemaJob {
       .refused, text,
       hints: [
         lacked.allSatisfy { $0.pin != nil }
-          ? "once one member has it, run at the others: registry-admin fetch-programs \(pins.joined(separator: " "))"
-          : "copy the executable into the folder programs of their stores, or pin it for \(ProgramRequest.command)",
+          ? "once one member has the program, run this at the other members: "
+            + "registry-admin fetch-programs \(pins.joined(separator: " "))"
+          : "copy the executable into the programs folder of each such member's store, or "
+            + "pin its hash in the schema and use \(ProgramRequest.command)",
         "only running members can report their programs to this node; --force skips this check",
       ])
   }
@@ -175,13 +184,14 @@ struct SchemaJob {
         .temporary, text,
         hints: [
           NodeLock.holder(directory: directory) != nil
-            ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
+            ? try KnownNodes(node, nil).beside("the change is waiting for \(node.base.status().wait)")
             : "no node runs on this store, so the other nodes will not learn of the change: start the node",
           // The same command could drop a later collection of that name.
           change.droppedName.map {
-            "the drop stays recorded; then \(here: "registry-admin schema drop \($0)") completes it, or fails if it did not take effect"
+            "the drop is still recorded; afterwards, run \(here: "registry-admin schema drop \($0)"), "
+              + "which completes the drop, or fails if the drop did not take effect"
           }
-            ?? "then run this command again: it tells whether the change took effect, and fills new indexes",
+            ?? "afterwards, run this command again: it reports whether the change took effect, and fills new indexes",
         ])
     }
   }
@@ -195,12 +205,12 @@ struct SchemaJob {
         "steps": .integer(Int64(steps)), "dryRun": .bool(command.isDryRun),
       ])
     } else if command.isDryRun {
-      try output.line(plan.isNew ? "would set the schema \(title)" : "The schema \(title), has all of that.")
+      try output.line(plan.isNew ? "would set the schema \(title)" : "The schema \(title), is already up to date.")
       if !plan.incomplete.isEmpty {
         try output.line("would fill the new indexes of \(plan.incomplete.joined(separator: ", "))")
       }
     } else {
-      try output.line("The schema \(title), \(plan.isNew ? "" : "has all of that, and ")is signed.")
+      try output.line("The schema \(title), \(plan.isNew ? "" : "is already up to date, and ")is signed.")
       if steps > 0 { try output.line("All indexes are complete, after \(counted(steps, "step")).") }
     }
     try output.flush()

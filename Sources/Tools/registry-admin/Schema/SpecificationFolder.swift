@@ -33,7 +33,8 @@ struct SpecificationFolder {
     if let release = specification.schema.oldestRelease {
       throw ToolError(
         .incompatible,
-        "\(path(of: .schema)) needs hyperschema 1.\(release), and only files of 1.22 are built and checked",
+        "\(path(of: .schema)) requires hyperschema 1.\(release), but hypertools "
+          + "builds and checks only files of hyperschema 1.22",
         hint: "use the JavaScript builders for this folder")
     }
     if let database = try content(of: .database) {
@@ -52,7 +53,8 @@ struct SpecificationFolder {
   func required() throws -> Specification {
     guard let specification = try read() else {
       throw ToolError(
-        .localIO, "\(path(of: .schema)) is missing", hint: "`registry-admin schema build` makes one from a schema file")
+        .localIO, "\(path(of: .schema)) is missing",
+        hint: "`registry-admin schema build` generates it from a schema file")
     }
     return specification
   }
@@ -93,7 +95,8 @@ struct SpecificationFolder {
     for (item, entry) in zip(file["schema"]?.array ?? [], definition.entries) {
       guard let id = item["id"]?.unsigned, id != entry.id else { continue }
       throw .malformed(
-        "\(entry.fullName) has id \(id), but its place gives it id \(entry.id): entries were moved or removed")
+        "\(entry.fullName) has id \(id), but its position in the list implies id "
+          + "\(entry.id): items of the list were moved or removed")
     }
   }
 

@@ -13,7 +13,7 @@ extension StoreLocation {
       let node = try RegistryNode(store)
       guard node.base.info.members > 0 else {
         throw ToolError(
-          .temporary, "this node does not know the schema yet", hint: "start it, and let it connect to a member")
+          .temporary, "this node does not know the schema yet", hint: "start the node, and let it connect to a member")
       }
       return try node.definition()
     }

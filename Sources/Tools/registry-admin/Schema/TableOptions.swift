@@ -13,7 +13,7 @@ struct TableOptions: ParsableArguments {
 
   @OptionGroup var dialect: TableDialect.Options
 
-  @Argument(help: "CSV, TSV or JSON; - is standard input.")
+  @Argument(help: "The table, as a CSV, TSV or JSON file; - is standard input.")
   var file: String
 
   var source: String { file == "-" ? "standard input" : file }
@@ -30,7 +30,7 @@ struct TableOptions: ParsableArguments {
     let name = name ?? nameOfFile
     let (json, fields) = try survey.description(of: name)
     _ = try Definition(Description(json, name: source), after: nil)
-    Messages.note("the collection \(name), for \(counted(survey.rowCount, "row")):")
+    Messages.note("inferred the collection \(name) from \(counted(survey.rowCount, "row")):")
     for field in fields { Messages.note("  \(field.name): \(field.text)") }
     return json
   }

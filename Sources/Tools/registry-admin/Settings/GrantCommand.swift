@@ -10,7 +10,7 @@ import ToolKit
 
 struct GrantCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "grant", abstract: "Give a new token or a caller key a permission at all nodes.")
+    commandName: "grant", abstract: "Grant a permission at all nodes, to a new token or a caller key.")
 
   @Argument(help: "The holder's name, shown in the audit log and as the author of uploads.")
   var name: String
@@ -18,15 +18,17 @@ struct GrantCommand: AuditedCommand {
   @Option(
     name: .customLong("right"),
     help: ArgumentHelp(
-      "read, read:PREFIX, write, write:PREFIX or admin; repeatable (default: what the name has, else write).",
+      "The permission: read, read:PREFIX, write, write:PREFIX or admin; repeatable "
+        + "(default: the holder's current permissions, else write).",
       valueName: "right"))
   var rights: [String] = []
 
-  @Option(help: ArgumentHelp("Grant it to this caller key, instead of printing a token.", valueName: "key"))
+  @Option(help: ArgumentHelp("Grant the permission to this caller key, instead of creating a token.", valueName: "key"))
   var key: KeyArgument?
 
   @Option(
-    name: .customLong("expires"), help: ArgumentHelp("End it after this time, such as 90d.", valueName: "time"),
+    name: .customLong("expires"),
+    help: ArgumentHelp("Let the grant expire after this time, such as 90d.", valueName: "time"),
     transform: DurationArgument.age)
   var lifetime: DurationArgument?
 
@@ -37,7 +39,7 @@ struct GrantCommand: AuditedCommand {
 
   func validate() throws {
     if rights.contains(where: { RightsLine.grant($0) ?? ClusterGrant.limitedGrant($0) == nil }) {
-      throw ValidationError("--right takes read, write, write:PREFIX or admin, and for a token also read:PREFIX")
+      throw ValidationError("--right must be read, write, write:PREFIX or admin, or for a token also read:PREFIX")
     }
     if ClusterGrant.limits(rights), let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil }) {
       throw ValidationError(
@@ -47,19 +49,22 @@ struct GrantCommand: AuditedCommand {
     try Self.refuseCredential(as: name)
     if rights.joined().contains(where: "*,".contains) {
       throw ValidationError(
-        "a prefix is the beginning of the names, such as team/, without * or commas; repeat --right for several")
+        "a prefix must be the literal beginning of names, such as team/, without "
+          + "* or commas; repeat --right for several prefixes")
     }
     if name.first?.isWhitespace == true || name.last?.isWhitespace == true {
-      throw ValidationError("the name begins or ends with a space")
+      throw ValidationError("the name must not begin or end with a space")
     }
-    if lifetime?.milliseconds == 0 { throw ValidationError("leave --expires out for a grant that never expires") }
+    if lifetime?.milliseconds == 0 {
+      throw ValidationError("--expires must be greater than 0; leave it out for a grant that never expires")
+    }
   }
 
   /// Names go into the logs, which every reader sees.
   static func refuseCredential(as name: String) throws {
     if (try? KeyIdentifier.decode(name)) != nil {
       throw ValidationError(
-        "give the holder's name, not a key; grant takes the key after --key")
+        "expected the holder's name, not a key; to grant a permission to a key, pass the key with --key")
     }
     guard name.hasPrefix(RightsLine.tokenPrefix), name.utf8.count > 32 else { return }
     throw ValidationError("give the holder's name, not a token; \(here: "registry-admin grants") lists the names")
@@ -83,18 +88,22 @@ struct GrantCommand: AuditedCommand {
       return restricting + [holder.setting(others + [grant])]
     }
     if isFirst {
-      Messages.note("this is the first grant: callers on a node's own machine now need a permission to write, too")
+      Messages.note(
+        "this is the cluster's first grant: from now on, even callers on a "
+          + "node's own machine need a permission to write")
     }
     try change.awaitSignatures(
       tickets.suffix(1),
       otherwise: key == nil
-        ? "nobody has its token; run this again when a majority is up"
-        : "it holds once it is signed, unless you revoke it")
+        ? "no token was printed, so nobody can use this grant; run this "
+          + "command again when a majority of the indexers is up"
+        : "the grant takes effect once it is signed, unless you revoke it")
     let unheard = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grant")
     do { try write(grant, token, unheard.json) } catch let error as ToolError where key == nil {
       throw ToolError(
-        error.status, "the grant holds, but its token is lost: \(error.message)",
-        hint: "run this again; \(here: RemainingAccess.revoking(name)) ends all grants of the name")
+        error.status, "the grant is in effect, but its token could not be printed and is lost: \(error.message)",
+        hint: "run this command again for a new token; "
+          + "\(here: RemainingAccess.revoking(name)) revokes all grants of this holder")
     }
     Messages.note(
       "granted \(grant.rights.joined(separator: ", ")) to \(name)"
@@ -109,15 +118,17 @@ struct GrantCommand: AuditedCommand {
     }
     if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
       Messages.note(
-        "\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first, and repeat --right"
+        "\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the "
+          + "name first, then make one grant with a --right for each permission"
       )
     }
     if grant.isLimited, others.contains(where: { !$0.isLimited && !$0.hasExpired(at: now) }) {
-      Messages.warning("an earlier grant of \(name) still reads everything")
+      Messages.warning("an earlier grant of \(name) still allows reading everything")
     }
     if !grant.isLimited, others.contains(where: { $0.isLimited && !$0.hasExpired(at: now) }) {
       Messages.warning(
-        "this grant reads everything, although another grant of \(name) is limited; only --right read:PREFIX sets a limit"
+        "this grant allows reading everything, although another grant of \(name) "
+          + "is limited; only --right read:PREFIX limits reading"
       )
     }
   }
@@ -126,11 +137,12 @@ struct GrantCommand: AuditedCommand {
   private func requireEnforceableLimit(at node: RegistryNode) throws {
     guard key == nil else {
       throw ToolError(
-        .usage, "a key cannot be limited to read:PREFIX, since a key that is let in can replicate everything",
-        hint: "leave --key out to get a token, or give a --right that reads everything")
+        .usage, "a key cannot be limited to read:PREFIX, because any admitted key can replicate the whole database",
+        hint: "leave out --key to get a token, or give a --right that allows reading everything")
     }
     guard try node.newestDefinition().isRegistry else {
-      throw ToolError(.refused, "read:PREFIX works only for the models of a registry, and this database is none")
+      throw ToolError(
+        .refused, "read:PREFIX works only for the models of a registry, and this database is not a registry")
     }
     guard try node.privacy().isPrivate else {
       throw ToolError(
@@ -142,7 +154,9 @@ struct GrantCommand: AuditedCommand {
   /// A renewal must not widen a permission by oversight.
   private func defaultRights(after earlier: [ClusterGrant]) throws -> [String] {
     guard Set(earlier.map { Set($0.rights) }).count > 1 else { return earlier.first?.rights ?? ["write"] }
-    throw ToolError(.usage, "the grants of \(name) have different permissions", hint: "give --right")
+    throw ToolError(
+      .usage, "cannot choose a default permission, because the existing grants of \(name) have different permissions",
+      hint: "choose the permission with --right")
   }
 
   private func write(_ grant: ClusterGrant, _ token: String, _ unheard: JSON) throws {

@@ -10,7 +10,8 @@ import ToolKit
 struct GrantsCommand: AuditedCommand {
   static let configuration = CommandConfiguration(commandName: "grants", abstract: "List the grants of the cluster.")
   static let resumingHint =
-    "revoke those in \(here: "registry-admin grants") that must not return, then run \(here: "registry-admin grants --resume")"
+    "review the list from \(here: "registry-admin grants"), revoke the grants that must not "
+    + "become active again, then run \(here: "registry-admin grants --resume")"
 
   @Flag(name: .customLong("resume"), help: "Reactivate the grants that a restore has suspended.")
   var resumes = false
@@ -28,7 +29,7 @@ struct GrantsCommand: AuditedCommand {
       case let tickets = try change.append({ try $0.settings().grants(suspended: false, for: $0.settings()) }),
       !tickets.isEmpty
     {
-      try change.awaitSignatures(tickets, otherwise: "the grants hold once it is signed")
+      try change.awaitSignatures(tickets, otherwise: "the grants take effect once the change is signed")
       _ = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grants")
     }
     let (rows, output) = (try change.read(Self.rows), Output.standard())
@@ -55,13 +56,16 @@ struct GrantsCommand: AuditedCommand {
     try output.flush()
     change.warn(ofPrefixes: PrefixCheck.prefixes(of: rows.flatMap(\.1.rights)))
     if hasLimits, try !change.read({ try $0.privacy().isPrivate }) {
-      Messages.warning("the registry is public, so anybody can read everything, whatever the limits say")
+      Messages.warning("the registry is public, so anybody can read everything, despite the read:PREFIX limits")
     }
     // A terminal gets the brief form, which is no promise to scripts.
     if !hasLimits, !rows.isEmpty, !change.options.json, output.briefWidth != nil {
-      Messages.note("each of these grants reads everything")
+      Messages.note("each of these grants allows reading the whole database")
     }
-    if rows.isEmpty { Messages.note("the cluster has no grants; each node's options and files are not listed") }
+    if rows.isEmpty {
+      Messages.note(
+        "the cluster has no grants; permissions from a node's own options or permissions file are not listed here")
+    }
     if rows.contains(where: { $0.2 == .suspended }) { Messages.hint(Self.resumingHint) }
   }
 

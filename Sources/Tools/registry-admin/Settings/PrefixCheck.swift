@@ -19,7 +19,8 @@ enum PrefixCheck {
         types.allSatisfy({ type in ["uint", "int", "float", "bool"].contains(where: type.hasPrefix) })
       else { return }
       return Messages.warning(
-        "a prefix matches no record, since no key of this database begins with a string; use write")
+        "a permission with a prefix matches no record, because no key in this "
+          + "database begins with a string; grant write without a prefix")
     }
     var names: [String] = []
     if let table = node.map({ VersionTable($0.records.bee) }) {

@@ -9,11 +9,11 @@ import ToolKit
 struct RetentionCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "retention", abstract: "List or set the rules that move old versions of models to the trash.",
-    discussion: "A version that has a branch or tag always stays. If several rules match, the longest prefix wins.")
+    discussion: "A version that has a branch or tag is always kept. If several rules match, the longest prefix wins.")
   static let resumingHint =
     "check the rules in \(here: "registry-admin retention"), then run \(here: "registry-admin retention --resume")"
 
-  @Argument(help: "The beginning of the models' names, such as team/.")
+  @Argument(help: "The rule applies to models whose names begin with this prefix, such as team/.")
   var prefix: String?
 
   @Option(
@@ -43,14 +43,15 @@ struct RetentionCommand: AuditedCommand {
 
   func validate() throws {
     guard [keptCount != nil, removes].count(where: \.self) == (prefix == nil ? 0 : 1), !resumes || prefix == nil else {
-      throw ValidationError("give a prefix with either --keep-last or --remove, or --resume alone")
+      throw ValidationError("give a prefix with either --keep-last or --remove, or give --resume without a prefix")
     }
     if trashTime != nil, keptCount == nil { throw ValidationError("--trash needs --keep-last") }
     if keptCount == 0 || trashTime?.milliseconds == 0 {
       throw ValidationError("--keep-last and --trash must be above 0")
     }
     if let prefix, !(1...1_024).contains(prefix.utf8.count) || prefix.contains("*") {
-      throw ValidationError("the prefix is the beginning of the names, such as team/, without *")
+      throw ValidationError(
+        "the prefix must be the literal beginning of model names, such as team/, without *, and 1 to 1024 bytes long")
     }
   }
 
@@ -59,7 +60,8 @@ struct RetentionCommand: AuditedCommand {
     let (setting, rules, (plan, sparedCount), doubt) = try change.read { node in
       guard try node.newestDefinition().isRegistry else {
         throw ToolError(
-          .usage, "only a registry has versions of models", hint: "--keep-history of a node limits its history")
+          .usage, "retention rules apply only to the models of a registry, and this database is not a registry",
+          hint: "to limit the history of records, run the node with --keep-history")
       }
       let setting = try node.settings().retention()
       let rules = try changed(setting.items())
@@ -68,8 +70,8 @@ struct RetentionCommand: AuditedCommand {
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {
       Messages.warning(
-        "the first commit of a large upload sends the upload before it to the trash, a day later, even if the rest fails; "
-          + "--keep-last 2 avoids that")
+        "with --keep-last 1, the previous upload moves to the trash a day after the first commit of a "
+          + "large upload, even if the rest of that upload fails; --keep-last 2 avoids this")
     }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {
@@ -86,17 +88,19 @@ struct RetentionCommand: AuditedCommand {
       Messages.note("the nodes \(previews ? "would" : "will") move \(counted(surplusCount, "version")) to the trash")
     }
     if sparedCount > 0 {
-      Messages.note("\(counted(sparedCount, "version")) that a branch or tag has just left will go within a day")
+      Messages.note(
+        "\(counted(sparedCount, "version")) that recently lost a branch or tag will move to the trash within a day")
     }
     if rules.contains(where: \.isSuspended) { Messages.hint(Self.resumingHint) }
-    if let doubt { Messages.warning("the rules wait: \(doubt)") }
+    if let doubt { Messages.warning("the retention rules are not being applied yet: \(doubt)") }
   }
 
   private func changed(_ old: [RetentionRule]) throws -> [RetentionRule] {
     var rules = old.filter { $0.prefix != prefix.map { ExactText($0) } }
     if removes, rules == old {
       throw ToolError(
-        .negative, "there is no rule for \(prefix ?? "")", hint: "\(here: "registry-admin retention") lists the rules")
+        .negative, "there is no retention rule for the prefix \(prefix ?? "")",
+        hint: "\(here: "registry-admin retention") lists the rules")
     }
     if let prefix, let keptCount {
       let before = old.first { $0.prefix == ExactText(prefix) }?.trashMilliseconds

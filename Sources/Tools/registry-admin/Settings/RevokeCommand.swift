@@ -8,7 +8,7 @@ import ToolKit
 
 struct RevokeCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "revoke", abstract: "End all grants of a name at all nodes, even without a majority.")
+    commandName: "revoke", abstract: "Revoke all grants of a holder at all nodes, even without a majority.")
 
   @Argument(help: "The holder's name, as `registry-admin grants` lists it.")
   var name: String
@@ -37,7 +37,8 @@ struct RevokeCommand: AuditedCommand {
       return [holder.operation(.remove, wasGranted ? [0] : [])]
     }
     let unheard = try change.awaitNodes(
-      \.newest, warning: "these nodes have not confirmed the revocation, and may admit \(name) until they get it")
+      \.newest,
+      warning: "these nodes have not confirmed the revocation, and may still admit \(name) until they receive it")
     let output = Output.standard()
     if change.options.json {
       try output.line(["name": .string(name), "revoked": .integer(Int64(grants.count)), "unconfirmed": unheard.json])
@@ -50,17 +51,19 @@ struct RevokeCommand: AuditedCommand {
     try output.flush()
     guard wasGranted else {
       throw ToolError(
-        .negative, "this node knows no grant for \(name); any that is still on its way will not hold",
+        .negative,
+        "this node knows of no grant for \(name); a grant that has not reached this node yet will not take effect",
         hint:
-          "\(here: "registry-admin grants") lists the names; a node's options and permissions file must be edited there"
+          "\(here: "registry-admin grants") lists the names; permissions from a node's "
+          + "options or permissions file must be removed at that node"
       )
     }
     if !otherNames.isEmpty {
-      Messages.warning("the same key still has the grants of \(otherNames.joined(separator: ", "))")
+      Messages.warning("the same key still has grants under other names: \(otherNames.joined(separator: ", "))")
     }
     guard unheard.isEveryNode else { return }
     throw ToolError(
-      .temporary, "the revocation is stored, but no running node is known to have it",
-      hint: "run this at a member that is up, or start this node")
+      .temporary, "the revocation is stored, but no running node is known to have received it",
+      hint: "run this command at a member that is up, or start this node")
   }
 }

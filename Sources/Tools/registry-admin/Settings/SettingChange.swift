@@ -39,7 +39,7 @@ struct SettingChange: ParsableArguments {
     }
     throw ToolError(
       .temporary, "nothing was changed, because \(obstacle.rawValue)",
-      hint: "this needs the node and a majority of the indexers; \(here: "registry-admin status") shows which are up")
+      hint: "this node and a majority of the indexers must be up; \(here: "registry-admin status") shows which are up")
   }
 
   func read<R>(_ body: (RegistryNode) throws -> R) throws -> R {
@@ -55,7 +55,7 @@ struct SettingChange: ParsableArguments {
         if NodeLock.holder(directory: try directory) != nil, patience.wait() { continue }
         throw ToolError(
           .temporary, "the node has not fetched the settings from its peers yet",
-          hint: "run this at another node, or after `registry-admin status --wait-synced`")
+          hint: "run this command at another node, or try again after `registry-admin status --wait-synced`")
       }
     }
   }
@@ -95,7 +95,7 @@ struct SettingChange: ParsableArguments {
     guard try read({ node in try tickets.allSatisfy { try node.records.refusal(of: $0) == nil } }) else {
       throw ToolError(
         .refused, "another node has changed or removed the same setting meanwhile, so this change has no effect",
-        hint: "look at the present state, and run this again if you still want it")
+        hint: "check the current setting, and run this command again if you still want the change")
     }
   }
 
@@ -141,7 +141,7 @@ struct SettingChange: ParsableArguments {
           (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
         }
         Messages.warning(
-          "stop these nodes, which are shut out of the private cluster and keep its old grants: "
+          "stop these nodes, which no longer have access to the private cluster and so still accept its old grants: "
             + list.sorted().joined(separator: ", "))
       }
       return Unconfirmed(

@@ -6,13 +6,13 @@ import ToolKit
 
 struct SnapshotsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "snapshots", abstract: "List, check or thin the snapshots of a backup repository.",
+    commandName: "snapshots", abstract: "List, check or prune the snapshots of a backup repository.",
     subcommands: [List.self, Check.self, Thin.self], defaultSubcommand: List.self)
 
   struct Target: ParsableArguments {
     @OptionGroup var options: OutputOptions
 
-    @Argument(help: "The folder of `backup --repository`.", completion: .directory)
+    @Argument(help: "The repository: the folder that was given to `backup --repository`.", completion: .directory)
     var repository: String
 
     func show(_ snapshots: [StoredSnapshot]) throws {
@@ -67,7 +67,8 @@ struct SnapshotsCommand: ParsableCommand {
       if let finding {
         throw ToolError(
           .integrity, finding,
-          hints: check.lostFiles.isEmpty ? [] : ["the next backup replaces the files that the cluster still has"])
+          hints: check.lostFiles.isEmpty
+            ? [] : ["the next backup replaces the damaged files, if the cluster still has them"])
       }
       guard all.contains(where: { $0.flaw == nil }) else {
         throw ToolError(.integrity, "\(repository.path) has no complete snapshot")

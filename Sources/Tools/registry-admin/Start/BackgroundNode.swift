@@ -22,7 +22,7 @@ struct BackgroundNode {
   init(running process: Int32, directory: String, serverKey: String) {
     let (log, live) = (NodeLog(directory: directory), LiveStatus.ask(directory: directory).status)
     (self.process, logPath) = (process, log.isOutput(of: process) ? log.path : nil)
-    (isReady, clusterWait) = (live != nil, live == nil ? "its log says for what" : nil)
+    (isReady, clusterWait) = (live != nil, live == nil ? "see the node's log file for the reason" : nil)
     addresses =
       (live?.listening ?? []).map { "\(serverKey)@\($0)" } + [live?.http, live?.https?.url].compactMap(\.self)
   }
@@ -70,7 +70,8 @@ struct BackgroundNode {
     }
     guard status & 0x7f == 0, status >> 8 != 0 else {
       throw ToolError(
-        .temporary, "the node has ended" + (status & 0x7f == 0 ? "" : " by signal \(status & 0x7f)"), hints: logHint)
+        .temporary, "the node's process has ended" + (status & 0x7f == 0 ? "" : " by signal \(status & 0x7f)"),
+        hints: logHint)
     }
     let lines = lines()
     let first = lines.firstIndex { $0.contains(": error: ") } ?? 0
@@ -88,7 +89,7 @@ struct BackgroundNode {
     ToolError(.temporary, "the node is running, but has not \(what)", hints: hints + logHint)
   }
 
-  private var logHint: [String] { logPath.map { ["its log is \($0)"] } ?? [] }
+  private var logHint: [String] { logPath.map { ["see the node's log file \($0)"] } ?? [] }
 
   /// The complete lines that the node has written.
   private func lines() -> [String] {

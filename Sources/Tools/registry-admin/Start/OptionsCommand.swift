@@ -23,7 +23,9 @@ struct OptionsCommand: ParsableCommand {
 
   @Option(
     name: .customLong("forget"), parsing: .unconditionalSingleValue,
-    help: ArgumentHelp("Stop reporting that the node lacks this protection; repeatable.", valueName: "option"),
+    help: ArgumentHelp(
+      "Stop warning that the node runs without this protective option, such as backup; repeatable.", valueName: "option"
+    ),
     transform: SavedOptions.name)
   var forgotten: [String] = []
 
@@ -36,18 +38,22 @@ struct OptionsCommand: ParsableCommand {
   func run() throws {
     let record = NodeRecord(directory: Folder.absolute(try location.resolve().path))
     guard access(record.directory + "/store.db", F_OK) == 0 || access(record.savedPath, F_OK) == 0 else {
-      throw ToolError.missingStore(record.directory, hint: "\(here: "registry-admin init") makes a new, empty one")
+      throw ToolError.missingStore(record.directory, hint: "\(here: "registry-admin init") creates a new, empty store")
     }
     let expected = try record.protections()
     if let name = forgotten.first(where: { Protection(rawValue: $0) == nil }) {
       let names = Protection.allCases.map { $0.rawValue.dropFirst(2) }.joined(separator: ", ")
-      throw ToolError(.usage, "\(name) is not a protection", hint: "--forget takes one of \(names)")
+      throw ToolError(
+        .usage, "\(name) is not one of the protective options whose absence a node reports",
+        hint: "--forget accepts one of \(names)")
     }
     let given = try OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? []))
     if !given.options.isEmpty || !dropped.isEmpty { try save(given, in: record) }
     try record.forget(forgotten)
     for name in forgotten {
-      Messages.note(expected.has(name) ? "forgot \(expected[name].text)" : "the node is not expected to have \(name)")
+      Messages.note(
+        expected.has(name)
+          ? "forgot \(expected[name].text)" : "nothing to forget: the node is not expected to run with \(name)")
     }
     try show(record)
   }
@@ -55,7 +61,8 @@ struct OptionsCommand: ParsableCommand {
   private func save(_ given: OptionList, in record: NodeRecord) throws {
     if let option = given.options.first(where: \.actsOnStore) {
       throw ToolError(
-        .usage, "\(option.name) acts on the store, and cannot be saved", hint: "\(here: "registry-admin init") takes it"
+        .usage, "\(option.name) applies only when the store is set up, and cannot be saved",
+        hint: "pass that option to \(here: "registry-admin init")"
       )
     }
     let saved = try SavedOptions(record, given: given, dropped: dropped, hasDatabase: location.hasDatabase())

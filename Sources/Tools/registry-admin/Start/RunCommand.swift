@@ -10,7 +10,7 @@ import TransportToolKit
 struct RunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "run", abstract: "Run a node in the foreground, and create its store on the first run.",
-    discussion: "A new node creates a registry of models, unless it gets a schema file or joins a cluster.")
+    discussion: "A new node creates a registry of models, unless you give it a schema file or it joins a cluster.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -19,7 +19,9 @@ struct RunCommand: ParsableCommand {
   @Flag(name: .customLong("saved"), help: "Also use the options that `start` or `options` has saved in the store.")
   var usesSavedOptions = false
 
-  @Option(help: ArgumentHelp("Run only this stage, with the options of its last run.", valueName: "stage"))
+  @Option(
+    help: ArgumentHelp(
+      "Run only this stage of the node, with the options that the stage had on its last run.", valueName: "stage"))
   var stage: NodeStage?
 
   @Option(
@@ -82,7 +84,8 @@ struct RunCommand: ParsableCommand {
     defer { for word in words { free(word) } }
     execvp(System.sibling(arguments[0]) ?? arguments[0], &words)
     throw ToolError.system(
-      "cannot start \(arguments[0])", errno, hint: "it must be beside registry-admin or on the PATH")
+      "cannot start \(arguments[0])", errno,
+      hint: "the executable must be in the same folder as registry-admin, or on the PATH")
   }
 
   /// The words of a command line with `--saved`, with the saved options in place of that flag.

@@ -37,7 +37,7 @@ struct SavedOptions {
 
   init(_ record: NodeRecord, given: OptionList, dropped: [String], hasDatabase: Bool) throws {
     if let name = given.names.first(where: Self.reserved.contains) {
-      throw ValidationError("\(name) cannot be saved; \(here: "registry-admin run") takes it")
+      throw ValidationError("the option \(name) cannot be saved; pass it to \(here: "registry-admin run") instead")
     }
     if let name = given.names.first(where: dropped.contains) {
       throw ValidationError("only one of \(name) and --without \(name.dropFirst(2)) can be given")
@@ -67,7 +67,7 @@ struct SavedOptions {
   func requireReadableFiles() throws(ToolError) {
     for option in all.options where ["--rights", "--http-tokens", "--upstream-token"].contains(option.name) {
       if let path = option.value, access(path, R_OK) != 0 {
-        throw .system("cannot open \(path) of \(option.name)", errno)
+        throw .system("cannot open \(path), the file given to \(option.name)", errno)
       }
     }
   }
@@ -87,7 +87,7 @@ struct SavedOptions {
 
   static func hintsForCopy(_ record: NodeRecord) -> [String] {
     let isCopy = access(record.originalPath, F_OK) == 0
-    return isCopy ? ["this store is a copy; \(record.originalPath) has the options of its original"] : []
+    return isCopy ? ["this store is a copy; the options of the original store are in \(record.originalPath)"] : []
   }
 
   /// The node would make files that the store's owner cannot use, and run that user's commands as root.
@@ -95,8 +95,8 @@ struct SavedOptions {
     var status = stat()
     guard geteuid() == 0, stat(directory, &status) == 0, status.st_uid != 0 else { return }
     throw ToolError(
-      .refused, "root does not start a node on the store of another user",
-      hint: "run this command as the owner of \(directory), or start its service")
+      .refused, "refusing to start a node as root on a store that belongs to another user",
+      hint: "run this command as the owner of \(directory), or start the node through its system service")
   }
 
   /// Refuses a running node that has other options. That node may come from `run`, or be older than an edit of the file.
@@ -111,7 +111,8 @@ struct SavedOptions {
     let isStaged = NodeStage.allCases.contains { $0.holder(directory: directory) != nil }
     throw ToolError(
       .refused,
-      "the node is running " + (isStaged ? "in stages" : "with other options: \(names.joined(separator: ", "))"),
+      "the node is already running "
+        + (isStaged ? "as separate stages" : "with different options: \(names.joined(separator: ", "))"),
       hint: "first run `registry-admin stop --store \(SafeText.word(directory))`")
   }
 
@@ -138,12 +139,13 @@ struct SavedOptions {
     var isSaved = true
     do { if isChanged { try record.save(new) } } catch {
       isSaved = false
-      Messages.warning("these options hold only for this run: \(error.message)")
+      Messages.warning("the options could not be saved, and apply only to this run: \(error.message)")
     }
     let result: Result
     do { result = try start() } catch let failure {
       do { if isChanged, isSaved { try record.save(old) } } catch {
-        Messages.warning("the options of this failed start stay saved: \(error.message)")
+        Messages.warning(
+          "cannot restore the previous options, so the options of this failed start remain saved: \(error.message)")
       }
       throw failure
     }

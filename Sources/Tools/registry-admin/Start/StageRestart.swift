@@ -29,7 +29,9 @@ struct StageRestart {
     let command = stage.command.split(separator: " ").map(String.init)
     // A command may hold a secret.
     let shown = options.options.map { $0.isCommand ? $0.name + " …" : $0.description }.joined(separator: " ")
-    if !shown.isEmpty, !options.has("--json") { Messages.note("the stage \(stage.rawValue) has \(shown)") }
+    if !shown.isEmpty, !options.has("--json") {
+      Messages.note("running the stage \(stage.rawValue) with the options \(shown)")
+    }
     try RunCommand.become(command + ["--store", Folder.absolute(directory)] + options.words + Messages.arguments)
   }
 }

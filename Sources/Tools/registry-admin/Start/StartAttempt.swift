@@ -53,7 +53,8 @@ final class StartAttempt {
         guard patience.wait() else {
           close(descriptor)
           throw ToolError(
-            .temporary, "another start is still waiting for the node of \(directory)", hint: "its log is \(log.path)")
+            .temporary, "another start command is still waiting for the node of \(directory)",
+            hint: "see the node's log file \(log.path)")
         }
       }
       var status = stat()

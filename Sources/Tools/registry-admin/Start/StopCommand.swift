@@ -15,7 +15,7 @@ struct StopCommand: ParsableCommand {
   @Option(help: ArgumentHelp("How long to wait at most (default: 60s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  @Flag(name: .customLong("kill"), help: "End it by SIGKILL, as a crash would. No acknowledged write is lost.")
+  @Flag(name: .customLong("kill"), help: "Kill the node with SIGKILL, like a crash. No acknowledged write is lost.")
   var isAbrupt = false
 
   func run() throws {
@@ -37,7 +37,8 @@ struct StopCommand: ParsableCommand {
         guard patience.wait() else {
           throw ToolError(
             .temporary, "process \(process) has not ended within \(time)",
-            hint: "it may still answer open calls; --kill ends it at once, and loses no acknowledged write")
+            hint: "the node may still be answering calls in progress; --kill ends "
+              + "it at once, and loses no acknowledged write")
         }
       }
       stopped.append(process)
@@ -62,6 +63,7 @@ struct StopCommand: ParsableCommand {
       usleep(10_000)
     }
     throw ToolError(
-      .refused, "the node runs as another user, or in another container", hint: "stop it there, or by its supervisor")
+      .refused, "the node runs as another user, or in another container",
+      hint: "stop the node as that user or in that container, or through its service manager")
   }
 }
