@@ -1,4 +1,3 @@
-import Basics
 import CSQLite
 import CSodium
 import Corestore
