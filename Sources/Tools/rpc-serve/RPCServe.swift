@@ -28,7 +28,8 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("listen"),
     help: ArgumentHelp(
-      "Listen here: [HOST:]PORT, unix:PATH, or only dht; repeatable (default: \(ListenAddress.standard)).",
+      "The address to listen on: [HOST:]PORT, unix:PATH, or the word dht to be reachable only "
+        + "through the DHT; repeatable (default: \(ListenAddress.standard)).",
       valueName: "address"))
   var listen: [ListenAddress] = []
 
@@ -57,7 +58,8 @@ struct RPCServe: ToolCommand {
 
   @Option(
     name: .customLong("key-file"),
-    help: ArgumentHelp("Serve only commands, without a store, with the secret key in this file.", valueName: "file"))
+    help: ArgumentHelp(
+      "Serve only shell commands, without a store, and use the server's secret key in this file.", valueName: "file"))
   var keyFile: String?
 
   @Option(
@@ -90,7 +92,7 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("json"), help: "Write messages as JSON, one object per line.")
   var json = false
 
-  @Flag(name: .customLong("calls-only"), help: "Run only the stage of the node that answers calls.")
+  @Flag(name: .customLong("calls-only"), help: "Run only the calls stage of a node, which answers callers and HTTP.")
   var callsOnly = false
 
   @Flag(name: .customLong("check"), help: "Only check the options, without changing the store or opening a socket.")
@@ -115,16 +117,18 @@ struct RPCServe: ToolCommand {
   @OptionGroup var readiness: ReadinessOptions
 
   func validate() throws {
-    if !(1...1000 ~= jobs) { throw ValidationError("--jobs takes a number from 1 to 1000") }
+    if !(1...1000 ~= jobs) { throw ValidationError("--jobs must be a number from 1 to 1000") }
     var methods: Set<ExactText> = []
     for method in (commands + lineCommands).map(\.method) where !methods.insert(ExactText(method)).inserted {
-      throw ValidationError("two commands answer \(method)")
+      throw ValidationError("two commands are given for the method \(method)")
     }
     if callsOnly, keyFile == nil, let option = given.first(where: { !NodeStage.calls.takes($0) }),
       let stage = NodeStage.allCases.first(where: { $0.takes(option) })
     {
       let text = option == "--listen" ? "--listen dht" : option
-      throw ValidationError("\(text) belongs to another stage than --calls-only: give it to \(here: stage.command)")
+      throw ValidationError(
+        "\(text) cannot be used with --calls-only, because it belongs to "
+          + "another stage: pass it to \(here: stage.command)")
     }
     if keyFile != nil {
       let ofStore = [
@@ -139,7 +143,8 @@ struct RPCServe: ToolCommand {
     } else if let method = methods.sorted().map(\.text).first(where: {
       RegistryMethod.named($0) != nil || NodeMethod(rawValue: $0)?.isAnsweredWithPeers == true
     }) {
-      throw ValidationError("the registry itself answers \(method): choose another name for the method of the command")
+      throw ValidationError(
+        "\(method) is a built-in method of the registry: choose another method name for the command")
     }
   }
 
@@ -268,7 +273,8 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "\(here: "registry-admin grant NAME") prints a token for all nodes; a new node must first start for this machine alone"
+    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; "
+    + "start a new node on a local address first, and then make the grant"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {
@@ -280,7 +286,7 @@ struct RPCServe: ToolCommand {
         .usage, "other machines can reach \(place), but no option says which callers may write",
         hints: (keyFile == nil ? [Self.grantHint] : []) + [
           "--allow-write KEY and --admin KEY let one caller write; `rpc-call --make-identity FILE` makes such a key",
-          "--rights FILE names many callers, and the file can change while the node runs",
+          "--rights FILE gives permissions to many callers, and you can edit the file while the node runs",
           "--open-write lets every caller write",
         ])
     }

@@ -14,8 +14,8 @@ extension DriveError: ToolErrorConvertible {
     case .tooManyLinks, .notAVersion, .notATruncation: ToolError(.negative, description)
     case .damagedEntry, .damagedBlockMap, .noContentKey: ToolError(.integrity, description)
     case .notWritable:
-      ToolError(.refused, description, hint: "write to it in the store that created it")
-    case .contentsChanged: ToolError(.temporary, description, hint: "run it again")
+      ToolError(.refused, description, hint: "write to the drive in the store that created it")
+    case .contentsChanged: ToolError(.temporary, description, hint: "run the command again")
     case .nothingKnown:
       ToolError(.temporary, description, hint: "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE") asks another peer")
     case .contentMissing:
@@ -29,7 +29,7 @@ extension BeeError: ToolErrorConvertible {
     ToolError(
       .integrity, "the list of files cannot be read: it is encrypted with another key, or damaged",
       hints: [
-        "an encrypted drive needs --encryption-key FILE, and no other drive takes one",
+        "pass --encryption-key FILE for an encrypted drive, and leave it out for any other drive",
         "\(here: "hc-log verify") checks the stored blocks",
       ])
   }
@@ -40,19 +40,24 @@ extension Publication.Failure: ToolErrorConvertible {
     switch self {
     case .fixedTag(let tag, let name):
       ToolError(
-        .refused, "\(name) has \(tag) already, and a tag never moves",
-        hint: "choose another name, or delete it first: \(here: "hc-drive tag --delete \(SafeText.word(name)) \(tag)")")
+        .refused, "the model \(name) already has the tag \(tag), and a tag cannot be moved to another version",
+        hint: "choose another name for the tag, or delete the tag first: "
+          + "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(tag)")")
     case .mirror(let name):
       ToolError(
-        .refused, "\(name) is a mirror of another hub, and takes no changes", hint: "publish under another name")
+        .refused, "the model \(name) is mirrored from another hub, and cannot be changed",
+        hint: "publish under another name")
     case .noMirror(let name):
       ToolError(
-        .refused, "\(name) is one of the registry's own, and cannot become a mirror", hint: "rename or delete it first")
+        .refused,
+        "the model \(name) already exists in this registry and is not a "
+          + "mirror, so it cannot be mirrored from another hub", hint: "rename or delete the existing model first")
     case .tooLarge(let count):
       ToolError(
         .usage,
-        "a version may take 1 MiB with the paths and hashes of its files, about 12,000; these \(count) take more",
-        hint: "leave some out with --exclude, or put them into an archive")
+        "too many files for one version: the paths and hashes of \(count) "
+          + "files exceed the limit of 1 MiB (about 12,000 files)",
+        hint: "leave some files out with --exclude, or put them into an archive")
     case .noVersion(let id, let name): ToolError(.negative, "\(name) has no version \(id.short)")
     case .unreadable(let id, let name, let reason):
       ToolError(.incompatible, "the version \(name)@\(id.short) cannot be read: \(reason)")
@@ -63,17 +68,19 @@ extension Publication.Failure: ToolErrorConvertible {
 extension ModelFailure: ToolErrorConvertible {
   package var toolError: ToolError {
     func listing(_ name: String) -> String {
-      "\(here: "hc-drive versions \(SafeText.word(name))") lists them; of an id, give at least five digits"
+      "\(here: "hc-drive versions \(SafeText.word(name))") lists the "
+        + "versions; give at least five digits of a version's id"
     }
     return switch self {
     case .nodeNotRunning:
       ToolError(
-        .temporary, "the node of this store is not running", hint: "start it, or name another with --server KEY@ADDRESS"
+        .temporary, "the node of this store is not running",
+        hint: "start the node, or name another node with --server KEY@ADDRESS"
       )
     case .otherView(let found, let place):
       ToolError(
-        .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
-        hint: "it may be another registry; `registry-admin key base` on a node prints the key for --base")
+        .integrity, "\(place) serves the view \(KeyIdentifier.encode(found)), which is not the view given with --view",
+        hint: "the node may belong to another registry; `registry-admin key base` on a node prints the key for --base")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
     case .inTrash(let address):
@@ -86,40 +93,49 @@ extension ModelFailure: ToolErrorConvertible {
     case .noRevision(let revision, let name):
       ToolError(.negative, "\(name) has no branch, tag or version \(revision)", hint: listing(name))
     case .ambiguousRevision(let revision, let name):
-      ToolError(.usage, "several versions of \(name) begin with \(revision)", hint: listing(name))
+      ToolError(.usage, "several versions of \(name) have an id that begins with \(revision)", hint: listing(name))
     case .badName(let flaw): ToolError(.usage, "the model's \(flaw)")
     case .nameOfVersion(let name):
       ToolError(
-        .usage, "\(name) is not a name for a new model",
-        hint: "give the name alone; --tag and --branch name the version")
+        .usage, "\(name) is not a valid name for a new model",
+        hint: "give only the model's name, and name the version with --tag or --branch")
     case .earlierChangeUnsigned(let waits):
       ToolError(
-        .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits)
+        .temporary,
+        "this change was not made, because an earlier change of the model still "
+          + "waits to be signed by a majority of the indexers", hints: waits)
     case .unconfirmed(let waits):
       ToolError(
-        .temporary, "the node waits for a majority of the indexers to confirm its state: nothing has changed",
+        .temporary,
+        "nothing was changed, because the node is still waiting for a majority of the indexers to confirm its state",
         hints: waits)
     case .missingBlock(let index, let isNodeRunning):
       ToolError(
-        .temporary, "the store lacks block \(index) of the registry, which its node fetches from the others",
+        .temporary,
+        "block \(index) of the registry is not in this store yet; the store's node has to fetch it from other nodes",
         hint: isNodeRunning
-          ? "try again, or name another node with --server; \(here: "registry-admin status") tells whom it reaches"
+          ? "try again, or name another node with --server; "
+            + "\(here: "registry-admin status") shows which members the node can reach"
           : "start the node")
-    case .alwaysOvertaken: ToolError(.temporary, "other writers kept changing the model first", hint: "run it again")
+    case .alwaysOvertaken:
+      ToolError(
+        .temporary, "gave up, because other writers kept changing the model at the same time",
+        hint: "run the command again")
     case .unsigned(let change, let silence, let waits):
       ToolError(
         .temporary,
-        "\(change) is not signed, and may still take effect: "
+        "\(change) is not signed yet, but may still take effect: "
           + (silence?.toolError.message ?? "it waits for a majority of the indexers"),
-        hints: waits + ["run the same command again: it finds out the outcome, and does what is left"])
+        hints: waits + ["run the same command again to find out the outcome and finish the remaining steps"])
     case .stalled(let name, let obstacle, let isNew):
       Self.error(
-        name, obstacle, isNew ? "the version is on no branch, and will not take effect" : "nothing has changed")
+        name, obstacle,
+        isNew ? "the new version was not added to a branch, and will not take effect" : "nothing has changed")
     }
   }
 
   private static func error(_ name: String, _ obstacle: Obstacle, _ outcome: String) -> ToolError {
-    let again = "the same command goes on with what the nodes have"
+    let again = "run the same command again to resume; it reuses the data that the nodes already have"
     switch obstacle {
     case .silence(let silence):
       var error = silence.toolError
@@ -127,15 +143,17 @@ extension ModelFailure: ToolErrorConvertible {
       return error
     case .signatures(let waits):
       return ToolError(
-        .temporary, "\(name) waits for a majority of the indexers to sign: \(outcome)", hints: waits + [again])
+        .temporary, "\(name) is still waiting to be signed by a majority of the indexers: \(outcome)",
+        hints: waits + [again])
     case .copies(let reply, let place):
       let cause =
-        reply.obstacle.map { "\(place) cannot keep it: \($0)" }
-        ?? "a member keeps a replica if it runs with --drives and has room; its `registry-admin status` says more"
+        reply.obstacle.map { "\(place) cannot store a replica: \($0)" }
+        ?? "a member stores a replica only if it runs with --drives and has room; run "
+        + "`registry-admin status` on that member for details"
       return ToolError(
         .temporary,
-        "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "
-          + "\(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
+        "\(name) has only \(reply.holders.count) of \(counted(reply.needed, "required replica")), "
+          + "and is waiting for \(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
     }
   }
 }
@@ -144,6 +162,6 @@ extension ToolError {
   /// `hdb-view` needs no running node, but cannot call one.
   package static var listingHint: String {
     (CommandTarget.ofProcess.namesServers ? "\(here: "rpc-call list-entries")" : "\(here: "hdb-view scan")")
-      + " lists the entries"
+      + " lists the models"
   }
 }

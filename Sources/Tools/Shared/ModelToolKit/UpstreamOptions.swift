@@ -27,7 +27,8 @@ package struct UpstreamOptions: ParsableArguments {
     for (name, texts) in [("--upstream", [address].compactMap(\.self)), ("--upstream-redirect", neighbours)]
     where texts.contains(where: { WebAddress(ofHub: $0) == nil }) {
       // The text may have a password.
-      throw ValidationError("\(name) takes an address such as https://hub.example.org, without a user or a query")
+      throw ValidationError(
+        "\(name) must be a URL such as https://hub.example.org, without a user name or a query string")
     }
   }
 
@@ -49,7 +50,7 @@ package struct UpstreamOptions: ParsableArguments {
     while words.count < 2, let line = try reader.next() { words += line.split { $0 <= 32 } }
     guard words.count == 1, words[0].count <= 4_096, words[0].allSatisfy({ $0 < 127 && !#"\""#.utf8.contains($0) })
     else {
-      throw ToolError(.usage, "\(path) must have one token, and nothing else")
+      throw ToolError(.usage, "the file \(path) must contain exactly one token, and nothing else")
     }
     return String(decoding: words[0], as: UTF8.self)
   }
@@ -61,7 +62,7 @@ extension UpstreamFailure {
     case .noModel, .noRevision: ToolError(.negative, text(of: hub))
     case .gated, .misconfigured, .unsupported: ToolError(.refused, text(of: hub))
     case .unavailable, .limited:
-      ToolError(.temporary, text(of: hub), hint: "the same command goes on with what has arrived")
+      ToolError(.temporary, text(of: hub), hint: "run the same command again to resume the download")
     case .wrong: ToolError(.integrity, text(of: hub))
     }
   }

@@ -57,20 +57,20 @@ package struct ClusterOptions: ParsableArguments {
     for word in lists.flatMap({ $0.lowercased().split { $0 == "," || $0.isWhitespace } }).map({ String($0).withHost }) {
       guard let address = TransportAddress(word) ?? TransportAddress("\(word):\(TransportAddress.standardPort)"),
         case .tcp(let host, 1...) = address, !OwnAddresses.isAny(host), Contact.carries("\(address)")
-      else { throw ToolError(.usage, "--cluster takes the HOST or HOST:PORT of each node; not \(word)") }
+      else { throw ToolError(.usage, "--cluster expects the HOST or HOST:PORT of each node, not \(word)") }
       guard !found.contains(address) else { throw ToolError(.usage, "--cluster names \(address) twice") }
       found.append(address)
       if found.count > Self.maximumNodeCount { break }
     }
     guard 1...Self.maximumNodeCount ~= found.count else {
-      throw ToolError(.usage, "--cluster takes 1 to \(Self.maximumNodeCount) nodes")
+      throw ToolError(.usage, "--cluster must list 1 to \(Self.maximumNodeCount) nodes")
     }
     return found
   }
 
   /// The file's mode is not checked: a container gets the file with the owner and the mode that it has on the host.
   private static func secret(in path: String) throws(ToolError) -> [UInt8] {
-    let hint = "make it once with `openssl rand -hex 32 >FILE`, and copy it to all nodes"
+    let hint = "create the secret once with `openssl rand -hex 32 >FILE`, and copy the file to all nodes"
     var status = stat()
     guard stat(path, &status) == 0 else { throw .system("cannot open the cluster secret \(path)", errno, hint: hint) }
     // Several processes read it, so a pipe would not do.
@@ -96,7 +96,7 @@ extension NamedCluster {
     let all = listen.isEmpty ? [listenAddress].compactMap(\.self) : listen.map(\.address).filter { $0 != .dht }
     guard all.contains(where: { if case .tcp(_, 1...) = $0 { true } else { false } }) else {
       throw ToolError(
-        .usage, "--cluster needs --listen HOST:PORT here, with the port at which the others reach this node")
+        .usage, "--cluster requires --listen HOST:PORT, with the port at which the other nodes reach this node")
     }
     return all
   }

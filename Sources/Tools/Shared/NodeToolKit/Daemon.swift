@@ -70,7 +70,7 @@ package struct Daemon {
     throw ToolError(
       .temporary,
       "\(counted(unfinished, "call was", "calls were")) not finished within \(configuration.drainMilliseconds) ms",
-      hint: "--timeout gives them more time")
+      hint: "raise --timeout to give open calls more time at shutdown")
   }
 }
 

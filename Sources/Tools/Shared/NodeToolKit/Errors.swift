@@ -10,7 +10,7 @@ extension TransportError: ToolErrorConvertible {
       .localIO, "\(self)",
       hints: [
         "if a node that you started earlier uses the address, `pgrep -a rpc-serve` shows its store",
-        "port 0 lets the system choose a free one",
+        "use port 0 to let the system choose a free port",
       ])
   }
 }

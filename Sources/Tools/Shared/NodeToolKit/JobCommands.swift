@@ -44,8 +44,9 @@ struct JobCommands: ScheduledJobs {
     guard wasUsed, !System.names(in: folder + "/snapshots").contains(where: { $0.hasSuffix(".tar.zst") }) else {
       return nil
     }
-    return "the earlier snapshots are not in \(folder): mount its disk, or start again with "
-      + "`registry-admin backup --store \(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
+    return "the backup folder \(folder) no longer contains the earlier snapshots: mount its disk, or start "
+      + "a new series of backups with `registry-admin backup --store "
+      + "\(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
   }
 
   func backUp(store: String) -> JobResult {
@@ -83,13 +84,14 @@ struct JobCommands: ScheduledJobs {
     result.warnings = messages("warning")
     result.hints = messages("hint") + objects.flatMap { $0["hints"]?.array ?? [] }.compactMap(\.string)
     if status > 128 {
-      result.failure = "its process was ended by signal \(status - 128)"
+      result.failure = "the job's process was killed by signal \(status - 128)"
     } else if status != 0 {
-      result.failure = messages("error").last ?? SafeText.line(lines.last ?? "its process exited with status \(status)")
+      result.failure =
+        messages("error").last ?? SafeText.line(lines.last ?? "the job's process exited with status \(status)")
     }
     guard let snapshot = objects.last(where: { $0["complete"]?.bool == true }) else { return result }
     // The snapshot is good, and another one would not help the thinning.
-    if let cause = result.failure.take() { result.warnings.append("thinning failed: \(cause)") }
+    if let cause = result.failure.take() { result.warnings.append("deleting old snapshots failed: \(cause)") }
     result.summary = "snapshot \(snapshot["snapshot"]?.unsigned ?? 0)"
     if let numbers = snapshot["thinned"]?["snapshots"]?.array, let files = snapshot["thinned"]?["files"]?.unsigned {
       result.summary? += "; deleted \(counted(numbers.count, "snapshot")) and \(counted(Int(clamping: files), "file"))"

@@ -36,7 +36,7 @@ struct JobOptions: ParsableArguments {
     }
     if dropsHashes, historyAge == nil { throw ValidationError("--drop-hashes needs --keep-history") }
     for (option, age) in [("--keep-backups", backupAge), ("--keep-history", historyAge)] where age?.milliseconds == 0 {
-      throw ValidationError("\(option) takes an age above 0, such as 30d")
+      throw ValidationError("\(option) must be an age above 0, such as 30d")
     }
   }
 }

@@ -19,7 +19,7 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("allow-write"),
     help: ArgumentHelp(
-      "Let this caller key write, and refuse writes without a permission; repeatable.", valueName: "key"))
+      "Let this caller key write; callers without a permission then cannot write; repeatable.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
@@ -56,7 +56,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("keep"),
     help: ArgumentHelp(
-      "With --drives: the space for model files, such as 200G; replicas that the majority needs may exceed it.",
+      "With --drives: the disk space for model files, such as 200G. Replicas "
+        + "that are needed for a majority may exceed this limit.",
       valueName: "size")
   )
   var keptSize: SizeArgument?
@@ -66,7 +67,8 @@ package struct NodeOptions: ParsableArguments {
 
   @Option(
     name: .customLong("max-connections"),
-    help: ArgumentHelp("How many connections to keep; further ones are closed at once (default: 1024).", valueName: "n")
+    help: ArgumentHelp(
+      "The maximum number of open connections; further connections are closed at once (default: 1024).", valueName: "n")
   )
   var maximumConnections: Int?
 
@@ -118,7 +120,7 @@ package struct NodeOptions: ParsableArguments {
 
   package func validate() throws {
     if !(1...100_000 ~= maximumConnections ?? 1) {
-      throw ValidationError("--max-connections takes a number from 1 to 100000")
+      throw ValidationError("--max-connections must be a number from 1 to 100000")
     }
     if openWrite, !writers.isEmpty { throw ValidationError("only one of --open-write and --allow-write can be given") }
     if keptSize != nil, !sharesDrives { throw ValidationError("--keep needs --drives") }
@@ -129,7 +131,7 @@ package struct NodeOptions: ParsableArguments {
     for text in advertised.map(\.withHost) {
       guard case .tcp(let host, 1...)? = TransportAddress(text), !OwnAddresses.isAny(host), Contact.carries(text) else {
         throw ValidationError(
-          "--advertise takes a HOST:PORT at which others reach this node, or only none; not \(text)")
+          "--advertise must be a HOST:PORT at which other nodes reach this node, or the single word none, not \(text)")
       }
     }
   }

@@ -33,7 +33,9 @@ struct RightsFile: RightsSource {
     guard problem != nil else { return nil }
     let option = hasKeys ? "--rights" : "--http-tokens"
     return NodeWait(
-      .permissionsFile, "a valid file of \(option), without which it could not start again; its log names the flaw")
+      .permissionsFile,
+      "a valid \(option) file, without which the node cannot restart; the "
+        + "node's messages say what is wrong with the file")
   }
 
   /// Follows the file. One that is gone or unreadable changes nothing. One with a mistake gives no new right, but still
@@ -65,7 +67,9 @@ struct RightsFile: RightsSource {
 
   private mutating func report(_ fault: ToolError) {
     problem = fault.message
-    Messages.warning("\(fault.message); of the earlier \(hasKeys ? "rights" : "tokens"), \(lines.count) stay valid")
+    Messages.warning(
+      "\(fault.message); the node keeps using \(lines.count) of the "
+        + "\(hasKeys ? "permissions" : "tokens") that it read earlier")
   }
 
   private static func stamp(_ path: String) -> [Int]? {
@@ -79,13 +83,15 @@ struct RightsFile: RightsSource {
     guard stat(path, &status) == 0 else { throw .system("cannot open \(path)", errno) }
     guard status.st_mode & S_IFMT == S_IFREG else { throw ToolError(.usage, "\(path) is not a file") }
     guard access(path, R_OK) == 0 else {
-      throw .system("cannot open \(path)", errno, hint: "give it to the server's user: chown \(geteuid()) \(path)")
+      throw .system(
+        "cannot open \(path)", errno, hint: "make the server's user the owner of the file: chown \(geteuid()) \(path)")
     }
     var reader = try RecordReader(path: path, framing: .text)
     var reading = Reading()
     let text = String(decoding: try reader.next() ?? [], as: UTF8.self)
     let hint =
-      "a line is: write \(hasKeys ? "KEY-OR-" : "")TOKEN who uses it; `registry-admin make-token FILE NAME` adds "
+      "a line has the form \"write \(hasKeys ? "KEY-OR-" : "")TOKEN "
+      + "NAME\"; `registry-admin make-token FILE NAME` adds "
       + (hasKeys ? "a token, and `rpc-call --make-identity FILE` makes a key" : "one")
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { if let line = try RightsLine(line, hasKeys: hasKeys) { reading.lines.append(line) } } catch {
@@ -94,7 +100,7 @@ struct RightsFile: RightsSource {
       }
     }
     if !hasKeys, reading.lines.isEmpty, reading.problem == nil {
-      reading.problem = ToolError(.usage, "\(path): there is no token", hint: hint)
+      reading.problem = ToolError(.usage, "the file \(path) contains no token", hint: hint)
     }
     // Every user who can read a token can use it.
     if SecretFile.exposure(status) != 0, !hasKeys || reading.lines.contains(where: \.grant.isOfToken) {

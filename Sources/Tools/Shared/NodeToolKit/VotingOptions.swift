@@ -8,7 +8,7 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("ack-interval"),
     help: ArgumentHelp(
-      "About how long an indexer waits before it votes on what others wrote; 0 for never.",
+      "About how long an indexer waits before it votes on the writes of other members; 0 for never.",
       valueName: "time"))
   package var interval = DurationArgument(milliseconds: 10)
 
@@ -21,16 +21,19 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("write-delay"),
     help: ArgumentHelp(
-      "The longest time that a write waits while the indexers take turns to append; 0 disables turns.",
+      "The longest time that a write waits for this indexer's turn to append "
+        + "to its log; with 0, indexers do not take turns.",
       valueName: "time"))
   package var writeDelay = DurationArgument(milliseconds: Int64(NodeDriver.Settings().writeDelayMilliseconds))
 
   package init() {}
 
   package func validate() throws {
-    guard 0...1_000_000 ~= threshold else { throw ValidationError("--ack-threshold takes a number from 0 to 1000000") }
+    guard 0...1_000_000 ~= threshold else {
+      throw ValidationError("--ack-threshold must be a number from 0 to 1000000")
+    }
     // A call fails when it has waited for twice as long.
-    guard writeDelay.milliseconds <= 5_000 else { throw ValidationError("--write-delay takes at most 5s") }
+    guard writeDelay.milliseconds <= 5_000 else { throw ValidationError("--write-delay must be at most 5s") }
   }
 
   /// The name of an option that has not its default.

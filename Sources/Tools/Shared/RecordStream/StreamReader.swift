@@ -63,7 +63,7 @@ public struct StreamReader: ~Copyable {
         return record
       }
       if end.records != records {
-        let text = "the stream should have \(counted(end.records, "record")), it has \(records)"
+        let text = "the end record announces \(counted(end.records, "record")), but the stream has \(records)"
         throw ToolError(.integrity, StreamFrame.isFirst(first) ? atByte(place, text) : atLine(text))
       }
       records = 0
@@ -72,7 +72,7 @@ public struct StreamReader: ~Copyable {
     }
     guard hasEnd else {
       let text = records > 0 ? "was cut off: its end record is missing" : "is empty: its end record is missing"
-      throw ToolError(.integrity, "\(name) \(text)", hint: "did the command before it fail?")
+      throw ToolError(.integrity, "\(name) \(text)", hint: "check whether the previous command in the pipe failed")
     }
     return nil
   }
@@ -84,8 +84,8 @@ public struct StreamReader: ~Copyable {
     }
     guard size <= StreamFrame.headerSize + StreamFrame.bodyLimit else {
       throw ToolError(
-        .usage, atByte(place, "a frame of \(size) bytes is larger than \(StreamFrame.bodyLimit)"),
-        hint: "is it a stream of records?")
+        .usage, atByte(place, "a frame of \(size) bytes exceeds the limit of \(StreamFrame.bodyLimit) bytes"),
+        hint: "check that the input is a stream of records, see hc-stream(5)")
     }
     guard try input.need(size) else { throw cutOff(place) }
     let window = input.window
@@ -114,7 +114,8 @@ public struct StreamReader: ~Copyable {
     let count = end ?? input.count
     if count > Self.lineLimit {
       throw ToolError(
-        .usage, atLine("it is longer than \(Self.lineLimit) bytes"), hint: "records are described in hc-stream(5)")
+        .usage, atLine("the line is longer than \(Self.lineLimit) bytes"), hint: "records are described in hc-stream(5)"
+      )
     }
     let text = UnsafeRawBufferPointer(rebasing: input.window[..<count])
     if let record = scanner.record(text) {
@@ -127,7 +128,9 @@ public struct StreamReader: ~Copyable {
       return record
     } catch {
       if end == nil, case .notJSON = error, text.first == UInt8(ascii: "{") {
-        throw ToolError(.integrity, "\(name) was cut off within line \(line)", hint: "did the command before it fail?")
+        throw ToolError(
+          .integrity, "\(name) was cut off within line \(line)",
+          hint: "check whether the previous command in the pipe failed")
       }
       throw ToolError(.usage, atLine("\(error)"), hint: "records are described in hc-stream(5)")
     }
@@ -138,6 +141,7 @@ public struct StreamReader: ~Copyable {
 
   private func cutOff(_ place: UInt64) -> ToolError {
     ToolError(
-      .integrity, "\(name) was cut off within the frame at byte \(place)", hint: "did the command before it fail?")
+      .integrity, "\(name) was cut off within the frame at byte \(place)",
+      hint: "check whether the previous command in the pipe failed")
   }
 }

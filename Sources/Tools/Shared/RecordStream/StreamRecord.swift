@@ -110,7 +110,7 @@ extension StreamError: CustomStringConvertible {
 extension StreamError: ToolErrorConvertible {
   public var toolError: ToolError {
     if case .unknownFrame = self {
-      return ToolError(.incompatible, "\(self)", hint: "use a newer version of the tools")
+      return ToolError(.incompatible, "\(self)", hint: "upgrade hypertools")
     }
     return ToolError(.usage, "not a record of hc-stream(5): \(self)")
   }

@@ -7,7 +7,7 @@ extension MembersInDoubt: ToolErrorConvertible {
       .refused, "\(self)",
       hints: [
         patience,
-        "docs/11-javascript.md shows what a JavaScript node needs to know it",
+        "docs/11-javascript.md shows how to make a JavaScript node support the operation",
         "once those members support the operation, or are gone for good, run \(here: remedy)",
       ].compactMap(\.self))
   }

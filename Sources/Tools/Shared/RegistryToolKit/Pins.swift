@@ -33,8 +33,9 @@ package struct Pins {
       }
     } catch LogError.blockNotAvailable {
       throw ToolError(
-        .temporary, "the node is still fetching the registry, and cannot tell yet what its versions need",
-        hint: "\(here: "registry-admin status") shows what it waits for")
+        .temporary,
+        "the node is still fetching the registry, so it cannot tell yet which files the model versions need",
+        hint: "\(here: "registry-admin status") shows what the node is waiting for")
     }
   }
 
@@ -56,7 +57,7 @@ package struct Pins {
   package func check(deleting range: Range<UInt64>) throws {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
-        .refused, "the version \(VersionTable.text(name, id)) needs these blocks",
+        .refused, "cannot delete these blocks, because the model version \(VersionTable.text(name, id)) needs them",
         hint: "\(here: "hc-drive delete") deletes the version, and then its files can be removed")
     }
   }

@@ -20,12 +20,13 @@ extension RegistryNodeError: ToolErrorConvertible {
         hint: "\(here: "registry-admin init") creates one; with --base KEY it joins an existing one")
     case .membersUnknown(let block, let length):
       ToolError(
-        .temporary, "block \(block) of \(length) of the system view, which lists the members, is not here yet",
-        hint: "a running node fetches it from its peers; \(here: "registry-admin status") shows what it waits for")
+        .temporary, "block \(block) of \(length) of the system log, which lists the members, is not in this store yet",
+        hint: "a running node fetches the block from its peers; "
+          + "\(here: "registry-admin status") shows what the node is waiting for")
     case .alreadyRunning(_, let processID):
       ToolError(
         .refused, "another node is running on this store" + (processID.map { " (pid \($0))" } ?? ""),
-        hint: "stop it first, or name another store with --store")
+        hint: "stop that node first, or name another store with --store")
     case .lock(let path, let code): .system("cannot lock \(path)", code)
     }
   }
@@ -37,9 +38,11 @@ extension RefusedClone: ToolErrorConvertible {
     return ToolError(
       .refused, description,
       hints: [
-        "`hdb-view diff --store \(store) signed` shows its unsigned writes, which you can repeat at another node",
-        "to keep both machines, give this one an empty store, and let it join by --cluster or else by an invitation",
-        "to keep only this one: `registry-admin adopt --force --store \(store)`",
+        "`hdb-view diff --store \(store) signed` shows the unsigned writes of "
+          + "this store, which you can repeat at another node",
+        "to keep both machines, give this machine an empty store, and let "
+          + "it join with --cluster or with an invitation",
+        "to keep only this machine: `registry-admin adopt --force --store \(store)`",
       ])
   }
 }

@@ -81,9 +81,10 @@ package final class StorePrograms: LinePrograms {
   private func flaw(of file: ProgramFile, as program: Definition.Program) -> String? {
     guard let pin = program.pin, !file.path.hasSuffix(Self.mendedEnding), file.hash != pin else { return nil }
     let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
-    return "the program \(file.path) \(found), but the schema pins \(Hex.encode(pin.bytes)); copy the pinned file "
-      + "there, or give every member its replacement as \(program.fileName)\(Self.mendedEnding)"
-      + "; once it is removed, \(ProgramRequest.command) gets the pinned file"
+    return "the program \(file.path) \(found), but the schema requires the SHA-256 \(Hex.encode(pin.bytes)); copy "
+      + "the right file there, or remove the wrong file and fetch the right one with \(ProgramRequest.command); "
+      + "to use a corrected program instead, install it at every member as "
+      + "\(program.fileName)\(Self.mendedEnding)"
   }
 
   private func file(of program: Definition.Program) throws -> ProgramFile {
@@ -101,7 +102,8 @@ package final class StorePrograms: LinePrograms {
     let old = files[program.fileName]
     let new: ProgramFile
     do { new = try file(named: program.fileName, known: old) } catch {
-      let advice = isOfNode && program.pin != nil ? "; \(ProgramRequest.command) gets it from another member" : ""
+      let advice =
+        isOfNode && program.pin != nil ? "; \(ProgramRequest.command) fetches the program from another member" : ""
       throw CannotApply.program("the operation \(program.operation) needs the executable \(error.text)\(advice)")
     }
     guard new !== old else { return new }

@@ -21,7 +21,7 @@ struct CopyWatch {
     lonelyCheckCount = hasPeer ? 0 : lonelyCheckCount + 1
     if lonelyCheckCount == 3 {
       isWhole = false
-      Messages.warning("no connected peer has or shares the base, so this copy may be old")
+      Messages.warning("no connected peer has or shares the base, so this copy may be stale")
     }
     guard hasPeer else { return }
     let lacking = try job.goals.filter(\.isNeeded).compactMap { goal in
@@ -36,9 +36,9 @@ struct CopyWatch {
     if let (_, title, shortfall) = new.first {
       isWhole = false
       let others = new.count > 1 ? " (and \(counted(new.count - 1, "other log")))" : ""
-      Messages.warning("\(title)\(others) lacks data: \(shortfall)")
+      Messages.warning("\(title)\(others) is incomplete: \(shortfall)")
     } else if lacking.isEmpty, !exchange(&isWhole, with: true) {
-      Messages.note("the copy has all that the peers have of the base")
+      Messages.note("this copy of the base has caught up with the peers")
     }
   }
 }

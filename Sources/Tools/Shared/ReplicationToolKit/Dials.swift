@@ -138,7 +138,7 @@ package struct Dials {
 
   /// What the run waits for, in a few words.
   var remark: String? {
-    if let peer = missed, let error = peer.failure ?? peer.loss?.reason { return "dials again: \(error)" }
+    if let peer = missed, let error = peer.failure ?? peer.loss?.reason { return "reconnecting: \(error)" }
     return firstConnection == nil && !pending.isEmpty ? "connects" : nil
   }
 

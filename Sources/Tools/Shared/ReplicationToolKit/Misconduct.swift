@@ -21,7 +21,9 @@ struct Misconduct {
   /// prove its own.
   mutating func problem(in logs: [CoreReplicationStatus], at now: UInt64) -> String? {
     for log in logs {
-      if log.isFrozen { return "\(KeyIdentifier.encode(log.key)) has two signed histories: its writer forked it" }
+      if log.isFrozen {
+        return "the log \(KeyIdentifier.encode(log.key)) is forked: its writer signed two conflicting histories"
+      }
       for peer in log.peers {
         guard case .invalidData(let reason) = peer.pause else { continue }
         let text = "a peer sent invalid data for \(KeyIdentifier.encode(log.key)): \(reason)"
@@ -43,10 +45,12 @@ struct Misconduct {
     for log in logs {
       var name: String { goals.first { $0.log.key == log.key }?.text ?? KeyIdentifier.encode(log.key) }
       if log.isFrozen, toldFrozen.insert(log.key).inserted {
-        Messages.warning("\(name) is frozen: its writer signed two histories, and peers may have the other one")
+        Messages.warning(
+          "the log \(name) is frozen: its writer signed two conflicting "
+            + "histories, and peers may have the other history")
       }
       if log.peers.contains(where: \.hasSentFalseHead) {
-        invalidData.warn("a peer sent invalid data for \(name): a head that its writer has not signed")
+        invalidData.warn("a peer sent invalid data for \(name): a state of the log that its writer has not signed")
       }
       for case .invalidData(let reason)? in log.peers.map(\.pause) {
         invalidData.warn("a peer sent invalid data for \(name): \(reason)")

@@ -59,7 +59,8 @@ package struct NetworkReplication {
     let admitted = found.filter { allowed.isEmpty || allowed.contains($0.key) }
     if connect.isEmpty, admitted.isEmpty, !found.isEmpty {
       throw ToolError(
-        .temporary, "--allow names none of the peers that announce the logs", hint: "`dht-node lookup KEY` lists them")
+        .temporary, "none of the peers that announce the logs is allowed by --allow",
+        hint: "`dht-node lookup KEY` lists the peers that announce a log")
     }
     if !isLive, job.dials.addresses.isEmpty {
       job.dials = Dials(named: connect.map(\.peer), found: admitted.map(\.peer), searched: announced)
@@ -122,7 +123,9 @@ package struct NetworkReplication {
   /// The same for a peer that tries to, whose refusal is told.
   private var accepts: @Sendable (Fixed32) -> Bool {
     { [admits, refusals] key in
-      if !admits(key) { refusals.warn("refused \(KeyIdentifier.encode(key)): --allow does not name this key") }
+      if !admits(key) {
+        refusals.warn("refused the peer \(KeyIdentifier.encode(key)): its key is not listed with --allow")
+      }
       return admits(key)
     }
   }
@@ -130,7 +133,7 @@ package struct NetworkReplication {
   /// Tells whether peers can find this side by its key.
   private func tell(_ failure: DHTFailure?) {
     guard let failure else { return announce(.dht) }
-    Messages.warning("peers cannot find this side by its key yet: \(failure)")
+    Messages.warning("peers cannot find this process by its key in the DHT yet: \(failure)")
     Messages.hint(failure.nextStep)
   }
 

@@ -20,7 +20,9 @@ package final class PeerWarnings: Sendable {
       if now >= period.end { period = ([], now + Self.periodMilliseconds) }
       guard period.texts.count <= Self.limit, period.texts.insert(text).inserted else { return }
       let seconds = (period.end - now) / 1_000 + 1
-      Messages.warning(period.texts.count > Self.limit ? "more \(kind) are not told for the next \(seconds) s" : text)
+      Messages.warning(
+        period.texts.count > Self.limit
+          ? "further warnings about \(kind) are suppressed for the next \(seconds) s" : text)
     }
   }
 }

@@ -36,22 +36,22 @@ package struct ReplicationGoal {
   package func shortfall(_ remote: RemoteLog) throws -> String? {
     let (length, remoteLength) = (log.length, remote.length)
     if isEmptied(remote) {
-      return "a peer truncated it to 0 blocks, which cannot be proven; "
-        + "the \(counted(length, "old block stays", "old blocks stay")) here until the peer appends one"
+      return "a peer truncated the log to 0 blocks, but an empty log cannot be verified; the "
+        + "\(counted(length, "old block stays", "old blocks stay")) here until the peer appends a block"
     }
     if remote.newestFork > log.fork, length > 0 {
       return
-        "a peer announced \(counted(remote.newestForkLength, "block")) "
-        + "after truncation \(remote.newestFork), but did not prove them"
+        "a peer announced \(counted(remote.newestForkLength, "block")) after the log's "
+        + "truncation number \(remote.newestFork), but sent no proof"
     }
     if length == 0 && isExplicit && !log.isWritable && remote.newestFork == 0 && !remote.isKnown {
-      return "no peer has or shares it"
+      return "no peer has or shares the log"
     }
     if remoteLength > length {
-      return "a peer has \(counted(remoteLength, "block")), \(counted(length, "is", "are")) here"
+      return "a peer has \(counted(remoteLength, "block")), but this store has \(length)"
     }
     if let least = part?.leastLength, least > length {
-      return "the base has \(counted(least, "block")) of it, \(counted(length, "is", "are")) here"
+      return "the base refers to \(counted(least, "block")) of this log, but this store has \(length)"
     }
     let ranges: [Range<UInt64>]
     switch policy {

@@ -355,7 +355,7 @@ package final class ReplicationJob: @unchecked Sendable {
     let waits = status.flatMap(\.waits).first?.description
     let silent = replicator.streams.first(where: \.isAwaitingPeers)
     let name = silent?.remotePublicKey.map { KeyIdentifier.encode($0) + " " } ?? ""
-    let cause = connectionCount == 0 ? "no peer connected" : waits ?? "the peer \(name)went silent"
+    let cause = connectionCount == 0 ? "no peer connected" : waits ?? "the peer \(name)stopped responding"
     finish(.timedOut(dials.story(since: progress.lastGain) ?? cause))
   }
 

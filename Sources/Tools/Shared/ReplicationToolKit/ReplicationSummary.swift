@@ -36,8 +36,8 @@ package struct ReplicationSummary {
   package func warn() {
     for line in lines where line.goal.log.length == 0 && line.outdatedLength > 0 {
       Messages.warning(
-        "\(line.goal.text) was truncated to 0 blocks here, but a peer keeps its \(line.outdatedLength): nothing can "
-          + "prove an empty log")
+        "\(line.goal.text) was truncated to 0 blocks here, but a peer keeps its old length of "
+          + "\(line.outdatedLength), because peers cannot verify an empty log")
       Messages.hint("append a block and replicate again: then peers drop their old blocks")
     }
   }
@@ -86,7 +86,7 @@ extension ReplicationJob {
       throw ToolError(.temporary, "gave up: \(text)", hint: "raise --timeout; received blocks are kept")
     case .lost(let reason):
       throw ToolError(
-        .temporary, "the connection ended early: \(reason)", hint: "run it again; received blocks are kept")
+        .temporary, "the connection ended early: \(reason)", hint: "run the command again; received blocks are kept")
     case nil where !isLive:
       throw ExitCode(128 + (Signals.termination ?? 0))
     case nil, .done:
@@ -101,18 +101,21 @@ extension ReplicationJob {
     guard parts.contains(where: { remote($0).isKnown }) else {
       throw ToolError(
         .negative, "no peer has or shares the base",
-        hint: "check its key; the nodes of a private database share it only with a key that they know, see --identity")
+        hint: "check the base key; the nodes of a private database share it only "
+          + "with callers whose key they know, see --identity")
     }
     if parts.allSatisfy({ $0.log.length == 0 }) {
       throw ToolError(
-        .negative, "the peers have no log entry of the base", hint: "a new base has none until its first write")
+        .negative, "the peers have no log entries of the base",
+        hint: "a new base has no log entries until its first write")
     }
     if let shortfall = summary.shortfall {
       throw ToolError(
         .negative, shortfall,
         hints: [
           "everything that these peers have is now stored here; another member may have the rest, and --connect can be repeated",
-          "if the members have compacted their history, nobody has the early blocks, and the newest records need none",
+          "if the members have compacted their history, the early blocks are gone "
+            + "everywhere; the newest records can be read without them",
         ])
     }
     if base.hasUnreadableLogs { throw ToolError(.incompatible, "not all logs of the base can be read") }

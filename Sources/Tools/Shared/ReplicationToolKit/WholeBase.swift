@@ -70,9 +70,9 @@ package final class WholeBase {
     for core in cores.all where core.isReferenced {
       guard let block = core.unreadableBlock, unreadable.insert(core.key).inserted else { continue }
       Messages.warning(
-        "block \(block) of the \(core.role.rawValue) log \(keyText(core.key)) cannot be read, and may name logs that this "
-          + "copy lacks")
-      Messages.hint("a newer version of hypertools may read it")
+        "block \(block) of the \(core.role.rawValue) log \(keyText(core.key)) cannot be "
+          + "read, so this copy may lack logs that the block refers to")
+      Messages.hint("a newer version of hypertools may be able to read the block")
     }
     let needed = cores.neededLengths
     return try cores.all.map { try goal($0, leastLength: needed[$0.key]) }

@@ -31,7 +31,8 @@ package struct SchemaFile {
   package static func warnOfUnknownMembers(_ json: JSON, path: String) {
     for (name, place) in SchemaDefinition.unknownMembers(of: json) {
       Messages.warning(
-        "\(path): the member \(name) of \(place) is unknown; if it changes the encoding, values are wrong")
+        "\(path): \(place) has the unknown property \(name); if that "
+          + "property affects the encoding, values will be wrong")
     }
   }
 
@@ -49,10 +50,13 @@ package struct SchemaFile {
     }
     if told == nil, let list = (lists.fields + lists.others).first {
       Messages.warning(
-        "\(path): \(list) is a list of bool, and is taken as hyperschema 1.22 encodes it; later releases differ")
+        "\(path): assuming that the list of bool \(list) is encoded as in "
+          + "hyperschema 1.22; later releases encode it differently")
       Messages.hint("name the release with --hyperschema, or put the generated index.js beside schema.json")
     } else if dialect.packsBoolFields, !hasBits, !hasBytes, let list = lists.others.first {
-      Messages.warning("\(path): \(list) is taken to have a byte for each bool, but its release may write bits")
+      Messages.warning(
+        "\(path): assuming that \(list) is encoded with one byte per bool, but "
+          + "this release of hyperschema may use one bit per bool")
       Messages.hint("put the generated index.js beside schema.json: it shows which encoding is used")
     }
     return try Schema(

@@ -7,6 +7,7 @@ extension Hypercore {
   /// - Parameter name: the log's name in the message.
   public func warnOfConflict(as name: String) {
     guard isFrozen else { return }
-    Messages.warning("\(name) is frozen: its writer signed two histories, and peers may have the other one")
+    Messages.warning(
+      "\(name) is frozen: its writer signed two conflicting histories, and peers may have the other history")
   }
 }

@@ -5,15 +5,17 @@ extension ArchiveError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {
     case .notAnArchive: ToolError(.integrity, "\(self)", hint: "`hc-log export` writes archives")
-    case .newer: ToolError(.incompatible, "\(self)", hint: "use a newer version of the program")
+    case .newer: ToolError(.incompatible, "\(self)", hint: "upgrade hypertools")
     case .damaged, .truncated:
       ToolError(.integrity, "\(self)", hint: "nothing was imported; export the logs again")
     case .conflict:
       ToolError(
         .integrity, "\(self)",
-        hint: "a writer ran on two copies of its store; nothing was imported")
+        hint: "the log was written from two copies of its writer's store; nothing was imported")
     case .otherFork:
-      ToolError(.refused, "\(self)", hint: "nothing was imported; \(here: "hc-log replicate") follows truncations")
+      ToolError(
+        .refused, "\(self)",
+        hint: "nothing was imported; use \(here: "hc-log replicate"), which can handle a truncated log")
     case .unclear: ToolError(.refused, "\(self)", hint: "first import an archive that has the missing blocks")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }

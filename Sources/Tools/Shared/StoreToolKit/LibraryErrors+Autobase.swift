@@ -7,11 +7,11 @@ extension UnreadableBase: ToolErrorConvertible {
     let base = KeyIdentifier.encode(key)
     return isDecrypted
       ? ToolError(
-        .incompatible, "the encryption key does not open the base \(base)",
+        .incompatible, "the encryption key does not decrypt the base \(base)",
         hint: "the key belongs to another base, or this base is not encrypted")
       : ToolError(
-        .incompatible, "the base \(base) is encrypted, or this key is not that of an Autobase",
-        hint: "--encryption-key FILE names a file with the base's encryption key")
+        .incompatible, "the base \(base) is encrypted, or its key does not belong to an Autobase",
+        hint: "pass --encryption-key FILE, where FILE contains the base's encryption key")
   }
 }
 
@@ -21,14 +21,16 @@ extension AutobaseError: ToolErrorConvertible {
     case .notWritable:
       ToolError(
         .refused, "this node is not a writer of the base",
-        hint: "an indexer can add it: `registry-admin add-writer KEY` with the local key of this node")
-    case .lastIndexer: ToolError(.refused, "the last indexer cannot be removed", hint: "add another one first")
+        hint: "to add this node, run `registry-admin add-writer KEY` at an indexer, with the local key of this node")
+    case .lastIndexer: ToolError(.refused, "the last indexer cannot be removed", hint: "add another indexer first")
     case .upgradeRequired:
-      ToolError(.incompatible, Self.inLowerCase("\(self)"), hint: "use a newer version of the program")
+      ToolError(.incompatible, Self.inLowerCase("\(self)"), hint: "upgrade hypertools")
     case .corrupt:
       ToolError(
         .integrity, Self.inLowerCase("\(self)"), hint: "\(here: "hc-log verify") lists the damage; restore a backup")
-    case .manifestUnknown: ToolError(.temporary, Self.inLowerCase("\(self)"), hint: "wait until it is received")
+    case .manifestUnknown:
+      ToolError(
+        .temporary, Self.inLowerCase("\(self)"), hint: "try again once the log's manifest has arrived from a peer")
     case .closed, .interrupted: ToolError(.temporary, Self.inLowerCase("\(self)"), hint: "try again")
     case .emptyValue, .viewNotWritable, .unknownView, .truncationOfSignedBlocks:
       ToolError(.usage, Self.inLowerCase("\(self)"))

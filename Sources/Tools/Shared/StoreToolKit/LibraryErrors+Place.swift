@@ -8,7 +8,7 @@ extension UnsafeWriteError: ToolErrorConvertible {
     switch self {
     case .copiedStore(let path, let original, true):
       ToolError(
-        .refused, "\(path) is a copy of the store \(original): writing to both would split their logs permanently",
+        .refused, "\(path) is a copy of the store \(original): writing to both would fork their logs permanently",
         hints: [
           "to keep both: `registry-admin backup --store \(SafeText.word(original)) FILE`, then "
             + "`registry-admin restore` to a new folder",
@@ -17,24 +17,27 @@ extension UnsafeWriteError: ToolErrorConvertible {
     case .copiedStore(let path, let original, false):
       ToolError(
         .refused,
-        "\(path) is a copy: its database was another file, at \(original), and writing to both would split their logs "
-          + "permanently",
+        "\(path) was copied or moved from \(original), and writing to both stores would fork their logs permanently",
         hints: [
-          "if it was moved and the old store is never used again: `registry-admin adopt --store \(SafeText.word(path))`",
-          "to keep both: `registry-admin backup` there, and `registry-admin restore` here",
+          "if the store was moved, and the old store will never be used again: "
+            + "`registry-admin adopt --store \(SafeText.word(path))`",
+          "to keep both: run `registry-admin backup` on the original store, and `registry-admin restore` here",
         ])
     case .linkedDatabase(let path, let other):
       ToolError(
-        .refused, "\(path) and \(other) are two names of one database, and using both would destroy it",
-        hint: "remove one of them, the other stays intact; \(here: "registry-admin backup") makes copies")
+        .refused, "\(path) and \(other) are links to the same database file, and using both would destroy the database",
+        hint: "remove one of the links, which leaves the other intact; to copy a "
+          + "store, use \(here: "registry-admin backup")")
     case .lostLog(let path, let name, let key):
       ToolError(
         .refused,
-        "the log \(name) may have been written before: the primary key is older than the database of \(path)",
+        "the log \(name) may already exist at peers: the secrets of \(path) are older than "
+          + "its database, so an earlier database may have written the log",
         hints: [
-          "peers may have blocks of it, and a second history ruins a log permanently: restore a backup to a new folder",
-          "or fetch it: \(here: "hc-log replicate") with \(KeyIdentifier.encode(key)); then, or if no peer has any of it, "
-            + "\(here: "hc-log create --force") makes it writable",
+          "restore a backup to a new folder; starting the log again would "
+            + "fork it permanently if peers have its old blocks",
+          "or fetch the log \(KeyIdentifier.encode(key)) with \(here: "hc-log replicate"); afterwards, or "
+            + "if no peer has the log, \(here: "hc-log create --force") makes it writable",
           "or create a new store",
         ])
     }
@@ -52,7 +55,7 @@ extension ToolError {
       return ToolError(.localIO, "no store at \(path)", hints: [ToolError.hint(forEarlierStore: folder), hint])
     }
     return ToolError(
-      .localIO, "the database \(path) is lost, but its secrets are there",
+      .localIO, "the database file \(path) is missing, but the store's secrets still exist",
       hints: [
         "restore a backup to a new folder: `registry-admin restore --as-writer`",
         "without a backup, \(here: "registry-admin init") makes a node that fetches its old data from its peers",
@@ -64,10 +67,11 @@ extension ToolError {
     // Files at the top of a store of version 7 and 6.
     guard ["CORESTORE", "primary-key"].contains(where: { access("\(folder)/\($0)", F_OK) == 0 }) else { return nil }
     return ToolError(
-      .localIO, "\(folder) is a Corestore of Node.js programs, which has another format",
+      .localIO, "\(folder) is a Corestore of a Node.js application, and hypertools cannot read that format",
       hints: [
-        "\(here: "hc-log replicate --whole-base KEY") fetches its logs: docs/11-javascript.md has the few lines that serve them",
-        "use another folder for a store of these tools",
+        "let the application serve its logs, as docs/11-javascript.md shows, and fetch "
+          + "them with \(here: "hc-log replicate --whole-base KEY")",
+        "use another folder for the store of hypertools",
       ])
   }
 }

@@ -16,7 +16,7 @@ extension StoreError: ToolErrorConvertible {
       }
     if case .missing(let path) = self {
       return .missingStore(
-        path, hint: "\(here: "hc-log create NAME") makes a new, empty one")
+        path, hint: "\(here: "hc-log create NAME") creates a new, empty store")
     }
     // A tool may have committed part of its work before this commit failed, so the library's text would be wrong here.
     if case .diskFull(let path) = self {
@@ -26,11 +26,13 @@ extension StoreError: ToolErrorConvertible {
     switch self {
     case .secretsMissing:
       problem.hints.append(
-        "if they are lost: \(here: "registry-admin backup"), then `registry-admin restore --as-writer` makes a new node of it"
+        "if the secrets are lost, run \(here: "registry-admin backup"), and make a new "
+          + "node from that backup with `registry-admin restore --as-writer`"
       )
     case .corrupt(_, "database disk image is malformed"):
       problem.hints.insert(
-        "\(here: "registry-admin backup --allow-damage FILE") saves the readable part, and `restore` makes a store of it",
+        "\(here: "registry-admin backup --allow-damage FILE") saves the readable "
+          + "part, and `restore` makes a new store from that file",
         at: 0)
     default: break
     }
@@ -50,9 +52,9 @@ extension SessionError: ToolErrorConvertible {
         .refused, "the log cannot be written here: its key pair is not in this store",
         hint: "write to it in the store that created it")
     case .frozen:
-      ToolError(.integrity, "the log is frozen: it has two conflicting signatures")
+      ToolError(.integrity, "the log is frozen, because its writer signed two conflicting histories")
     case .blockTooLarge(let size):
-      ToolError(.usage, "a block of \(size) bytes is larger than \(Hypercore.maximumBlockSize) bytes")
+      ToolError(.usage, "a block of \(size) bytes exceeds the limit of \(Hypercore.maximumBlockSize) bytes")
     case .storageEmpty: ToolError(.negative, "no such log is stored here")
     case .storageConflict(let text): ToolError(.refused, text)
     case .corrupt(let text):
@@ -78,7 +80,8 @@ extension LogError: ToolErrorConvertible {
     case .blockNotAvailable(let index, _) where DamagedBlock.last?.index == index:
       ToolError(
         .integrity, "block \(index) is damaged: it does not match its hash",
-        hint: "the store's node fetches it again; without one, \(here: "hc-log clear --damaged") lets peers send it")
+        hint: "the store's node fetches the block again; if the store has no node, run "
+          + "\(here: "hc-log clear --damaged") so that peers can send the block again")
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")

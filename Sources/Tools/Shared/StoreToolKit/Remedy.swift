@@ -20,8 +20,8 @@ public struct Remedy {
 
   /// How to fetch missing blocks again.
   public func refetching(_ logs: [String]) -> String {
-    "`hc-log replicate\(store) --connect KEY@ADDRESS\(name(logs))` fetches them again from a peer; "
-      + "without one, restore a backup"
+    "`hc-log replicate\(store) --connect KEY@ADDRESS\(name(logs))` fetches the "
+      + "missing blocks from a peer; if there is no peer, restore a backup"
   }
 
   /// How to add to a base.
@@ -30,11 +30,12 @@ public struct Remedy {
   package func appending(toBaseIn namespace: String?) -> String {
     if namespace == "registry" {
       return
-        "\(here: "rpc-call put-entry") and \(here: "rpc-call delete-entry") change the registry, through a node that runs"
+        "to change the registry, use \(here: "rpc-call put-entry") or "
+        + "\(here: "rpc-call delete-entry") while its node is running"
     }
     let name = namespace.map(SafeText.word) ?? "NAME"
-    return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the base; "
-      + "add the --apply and --view with which it runs"
+    return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the "
+      + "base; add the --apply and --view options that the base normally runs with"
   }
 
   /// The log's name as an argument. For several logs it is left out: without a name, the commands work on all logs.

@@ -66,7 +66,7 @@ package struct StartReader {
 
   private static let broken = ToolError(
     .integrity, "the signed state with which the stream begins is incomplete",
-    hint: "did a filter drop records, or was the source compacted meanwhile?")
+    hint: "check whether a filter in the pipe dropped records, or the source store was compacted while it was read")
 
   private var open: (system: Received, view: Received, first: UInt64?)?
 
@@ -106,6 +106,8 @@ package struct StartReader {
 extension ToolError {
   package static let startIsMissing = ToolError(
     .temporary,
-    "the logs lack their beginning, and the signed state from which they continue is not completely stored here",
-    hint: "a running node fetches it from its peers: \(here: "registry-admin status --wait-synced") waits for that")
+    "the early log entries are not in this store, and the signed state "
+      + "that replaces them has not been fetched completely",
+    hint: "a running node fetches the signed state from its peers; "
+      + "\(here: "registry-admin status --wait-synced") waits until it has")
 }

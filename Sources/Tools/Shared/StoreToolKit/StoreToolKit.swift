@@ -20,7 +20,9 @@ extension StoreLocation {
       (try? Corestore(directory: path, options: StoreOptions(create: false, isReadOnly: true)).onlyCopies()) ?? []
     }
     if create, let foreign = ToolError.foreignStore(path) {
-      Messages.warning("\(foreign.message); this command uses a store beside it, without its logs")
+      Messages.warning(
+        "\(foreign.message); this command uses a separate store in the same "
+          + "folder, which does not contain the Corestore's logs")
       for hint in foreign.hints { Messages.hint(hint) }
     }
     return try Corestore(
@@ -33,7 +35,7 @@ extension StoreLocation {
   public func openNode(isReadOnly: Bool = false) throws -> Corestore {
     do { return try open(isReadOnly: isReadOnly) } catch StoreError.missing(let path) {
       throw ToolError.missingStore(
-        path, hint: "\(here: "registry-admin init") makes a new, empty one")
+        path, hint: "\(here: "registry-admin init") creates a new, empty store")
     }
   }
 }

@@ -34,8 +34,8 @@ public struct UnreadMessage: ToolErrorConvertible {
     if isText {
       return ToolError(
         .incompatible, "\(block) is plain text, not an Autobase message",
-        hint: "only the logs of a base's writers hold such messages; "
-          + "to merge logs of your own, write them with ab-linearize append")
+        hint: "only the logs of a base's writers contain Autobase messages; to merge "
+          + "logs of your own, write them with ab-linearize append")
     }
     switch OplogMessage.unknownVersion(error) {
     case .some(let version) where seq > 0 || version <= Self.highestLikelyVersion:
@@ -44,8 +44,9 @@ public struct UnreadMessage: ToolErrorConvertible {
         seq > 0 ? "" : "; if the base is encrypted, \(here: "ab-linearize order --encryption-key FILE") reads it"
       return ToolError(
         .incompatible,
-        "\(block) is an Autobase message of version \(version); this program reads up to version "
-          + "\(OplogMessage.currentVersion)", hint: "a newer version of hypertools may read it" + encrypted)
+        "\(block) is an Autobase message of version \(version), but hypertools "
+          + "reads only versions up to \(OplogMessage.currentVersion)",
+        hint: "a newer version of hypertools may read it" + encrypted)
     case .some:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: the base seems to be encrypted",
@@ -53,8 +54,8 @@ public struct UnreadMessage: ToolErrorConvertible {
     case nil:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: \(error)",
-        hint: "only the logs of a base's writers hold such messages; those of an encrypted base need "
-          + "\(here: "ab-linearize order --encryption-key FILE")")
+        hint: "only the logs of a base's writers contain Autobase messages; if the base is "
+          + "encrypted, use \(here: "ab-linearize order --encryption-key FILE")")
     }
   }
 

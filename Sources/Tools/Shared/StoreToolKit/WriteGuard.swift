@@ -24,14 +24,17 @@ package struct WriteGuard {
   package func admit(_ log: Hypercore, as text: String? = nil, fetching: String? = nil) throws {
     guard try store.isInDoubt(about: log) else { return store.noteWrites(to: log) }
     let name = try word(for: log)
-    let loss = try store.lostLength(of: log).map { "it had \(counted($0, "block")), and has \(log.length) here" }
+    let loss = try store.lostLength(of: log).map {
+      "the log had \(counted($0, "block")) before, and now has \(log.length)"
+    }
     let fetching = fetching ?? "hc-log replicate\(option) --peer KEY@ADDRESS \(name)"
     throw ToolError(
       .refused,
-      "peers may have more of \(text ?? name), and a second history would ruin it permanently: "
-        + (loss.map { "an older database has replaced that of the store; \($0)" }
+      "refusing to write to \(text ?? name), because peers may have newer "
+        + "blocks, and writing would then fork the log permanently: "
+        + (loss.map { "the store's database was replaced by an older one; \($0)" }
           ?? "the store comes from a backup or an older copy"),
-      hints: ["`\(fetching)` fetches the newer blocks, and writing continues after them", try confirming(log)])
+      hints: ["`\(fetching)` fetches the newer blocks, after which you can write again", try confirming(log)])
   }
 
   /// Call this before logs are fetched from peers.
@@ -43,13 +46,15 @@ package struct WriteGuard {
     return {
       for (log, head) in before {
         if let length = try store.lostLength(of: log) {
-          Messages.warning("\(try word(for: log)) had \(counted(length, "block")), and has \(log.length) here")
+          Messages.warning(
+            "the log \(try word(for: log)) had \(counted(length, "block")) "
+              + "before, but this store now has only \(log.length)")
           Messages.hint("another peer may have the rest; " + (try confirming(log)))
         } else if head < (log.fork, log.length) {
           try store.endDoubt(about: log)
-          Messages.note("fetched newer blocks of \(try word(for: log)): writing continues after them")
+          Messages.note("fetched newer blocks of \(try word(for: log)), so you can write to the log again")
         } else if try !Autobase.owns(log) {
-          Messages.hint("no newer blocks of \(try word(for: log)) came; " + (try confirming(log)))
+          Messages.hint("the peers sent no newer blocks of \(try word(for: log)); " + (try confirming(log)))
         }
       }
     }
@@ -71,15 +76,16 @@ package struct WriteGuard {
   /// - Parameter copying: the commands that continue under a new key.
   package static func lostKey(of text: String, copying: String) -> ToolError {
     ToolError(
-      .refused, "\(text) cannot be written: it was made with other secrets than the store has now, as after a restore",
-      hints: ["to go on under a new key, which its readers then need: \(copying)", keepingKeys])
+      .refused,
+      "\(text) cannot be written: the store no longer has the secret key with "
+        + "which it was created, as can happen after a restore",
+      hints: ["to continue under a new key, which you must then give to all readers: \(copying)", keepingKeys])
   }
 
   /// How to write the logs of a lost store again.
   package static let keepingKeys =
-    "only a backup with secrets keeps the keys: "
-    + "`registry-admin restore --store FOLDER --resurrect --force FILE` makes a store of it that can write them"
-    + " (with a registry, it asks for --beyond too)"
+    "to keep the old keys, you need a backup with secrets: `registry-admin restore --store FOLDER --resurrect "
+    + "--force FILE` restores it as a store that can write the logs (a registry also requires --beyond)"
 
   /// The name of a log, or else its key, ready for a shell.
   package func word(for log: Hypercore) throws -> String {
@@ -88,6 +94,6 @@ package struct WriteGuard {
   }
 
   private func confirming(_ log: Hypercore) throws -> String {
-    "if no peer has more of it: `hc-log confirm\(option) \(try word(for: log))`"
+    "if no peer has newer blocks, allow writing again with `hc-log confirm\(option) \(try word(for: log))`"
   }
 }

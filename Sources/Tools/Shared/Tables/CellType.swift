@@ -70,7 +70,8 @@ package indirect enum CellType: Sendable {
     }
     let separator = "|;,".utf8.first(where: cell.utf8.contains)
     if case .number(isWhole: false) = self, separator == UInt8(ascii: ","), !cell.contains("."), !cell.contains(" ") {
-      throw FormError("the comma in \(cell) may be a decimal one; write this list as an array in JSON")
+      throw FormError(
+        "the comma in \(cell) may be a decimal comma or separate two items; write this list as a JSON array")
     }
     var row = TableRow(separator: separator ?? 0x0a)
     row.take(Array(cell.utf8))
@@ -93,7 +94,7 @@ package indirect enum CellType: Sendable {
       mark == "," || mark == "." && isWhole
     {
       throw FormError(
-        "\(cell) may have a decimal or a thousands separator: write it without a thousands separator, and use a decimal point"
+        "the number \(cell) is ambiguous: write it without a thousands separator, and use a decimal point"
       )
     }
     let text = "\(sign)\(front.isEmpty ? "0" : front)\(mark == nil ? "" : ".")\(rest.dropFirst(mark == nil ? 0 : 1))"

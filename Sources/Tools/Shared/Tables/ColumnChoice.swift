@@ -35,7 +35,7 @@ struct ColumnChoice {
     takeGivenType()
     if column.isInKey, !column.hasOtherThanText, !isUnique {
       (kind, spelling, example, warning) = (.string, ColumnSpelling(), nil, nil)
-      reason = "different cells would be the same key"
+      reason = "different cells would otherwise become the same key"
     }
     if kind != .string { spelling.missing = column.missing.words }
     if [.int, .float64, .date].contains(kind), customs.separator != nil {
@@ -66,7 +66,7 @@ struct ColumnChoice {
   var remarks: String {
     let origin = column.header.map { $0.isEmpty ? "; the column has no name" : "; another column is called \($0), too" }
     let words = kind == .string ? [] : column.missing.words
-    let none = words.isEmpty ? nil : "; \(words.joined(separator: " or ")) is no value"
+    let none = words.isEmpty ? nil : "; \(words.joined(separator: " or ")) means no value"
     return [reason.map { ", since \($0)" }, example.map { "; \($0)" }, none, origin].compactMap(\.self).joined()
   }
 
@@ -85,13 +85,17 @@ struct ColumnChoice {
 
   private mutating func leaveUndecided(_ cell: SampleCell, _ readings: [(meaning: String, form: String)]) {
     (reason, isUndecided) = ("\(cell)", true)
-    warning = "\(cell), which is " + readings.map { "\($0.meaning) with \(option($0.form))" }.joined(separator: ", or ")
+    warning =
+      "the column is read as text, because it is ambiguous: \(cell), which means "
+      + readings.map { "\($0.meaning) with \(option($0.form))" }.joined(separator: ", or ")
   }
 
   private mutating func explainText(isOfTable: Bool) {
     let (samples, count) = column.texts
     if column.kinds.isEmpty, let word = column.given.missing.first(where: column.missing.words.contains) {
-      warning = "it is text and keeps \(word), since it has no value; \(option("1,234.5")) reads numbers"
+      warning =
+        "the column has no values, so it is read as text, and \(word) is kept "
+        + "as text; \(option("1,234.5")) reads it as numbers"
     }
     guard let cell = samples.first ?? column.firstOther,
       column.kinds.count > 1 || column.choice != nil
@@ -102,7 +106,7 @@ struct ColumnChoice {
       !samples.contains(where: { $0.text.count > 40 || $0.text.contains(where: \.isNumber) })
     else { return }
     let options = samples.map { SurveyOptions.typed("missing", $0.text) }.joined(separator: " ")
-    warning = "it is text, since \(cell); if that means no value, add \(options)"
+    warning = "the column is read as text, since \(cell); if such a cell means no value, add \(options)"
   }
 
   private mutating func chooseNumber(_ customs: TableCustoms) {
@@ -129,20 +133,20 @@ struct ColumnChoice {
     let form = survey.spelling.rawValue
     if let cell = survey.objection {
       reason = "\(cell)"
-      if !survey.isWhole { warning = "it is text, since \(cell); \(option(form)) reads numbers" }
+      if !survey.isWhole { warning = "the column is read as text, since \(cell); \(option(form)) reads it as numbers" }
       return false
     }
     guard let (cell, value) = survey.marked else { return true }
     let namesVersion = name.hasSuffix("Version") || name.lowercased().split { !$0.isLetter }.last == "version"
     if survey.versions != nil || namesVersion && !survey.isSpecial {
       reason =
-        survey.versions.map { "\($0.0) and \($0.1) may be versions" } ?? "versions like 3.1 and 3.10 differ"
-      warning = "it is text, since \(reason ?? ""); \(option(form)) reads numbers"
+        survey.versions.map { "\($0.0) and \($0.1) may be version numbers" } ?? "versions like 3.1 and 3.10 differ"
+      warning = "the column is read as text, since \(reason ?? ""); \(option(form)) reads it as numbers"
       return false
     }
     let isCommaSeparated = customs.separator == UInt8(ascii: ",")
     if let (one, twin) = survey.twins {
-      warning = "\(one) and \(twin) become one number; \(option("text")) keeps them apart"
+      warning = "\(one) and \(twin) are read as the same number; \(option("text")) keeps them apart"
     }
     let isCustom = customs.number == survey.spelling
     guard let other, let otherValue = other.marked?.value else {
@@ -158,7 +162,7 @@ struct ColumnChoice {
       leaveUndecided(cell, [(value, form), (otherValue, other.spelling.rawValue)])
       return false
     }
-    warning = "\(cell), which is read as \(value); it is \(otherValue) with \(option(other.spelling.rawValue))"
+    warning = "\(cell), which is read as \(value); to read it as \(otherValue), pass \(option(other.spelling.rawValue))"
     return true
   }
 
@@ -184,6 +188,7 @@ struct ColumnChoice {
     spelling.firstYear = dates.firstYear
     guard !customs.hasFirstYear else { return }
     warning =
-      "years of two digits are read as \(dates.firstYear) to \(dates.firstYear + 99); they are 1900 to 1999 with --first-year 1900"
+      "two-digit years are read as \(dates.firstYear) to \(dates.firstYear + 99); "
+      + "pass --first-year 1900 to read them as 1900 to 1999"
   }
 }

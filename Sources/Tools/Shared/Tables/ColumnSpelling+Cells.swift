@@ -11,7 +11,7 @@ extension ColumnSpelling {
     if case .number(false) = type, number == nil, separator == UInt8(ascii: ";"), cell.utf8.contains(UInt8(ascii: ".")),
       NumberCell(cell, units: [])?.isAmbiguous == true
     {
-      doubts.append("has no spelling: a cell like 1.234 is read as 1.234, not as 1234")
+      doubts.append("has no number format in the schema, so a cell like 1.234 is read as 1.234, not as 1234")
     }
     guard case .number(let isWhole) = type, let number else { return try type.value(cell) }
     let parts = NumberCell(cell, units: unit.map { [$0] } ?? [])
@@ -21,22 +21,25 @@ extension ColumnSpelling {
       throw FormError("expected a number like \(number.rawValue)\(unit.map { " in \($0)" } ?? ""), found \(cell)")
     }
     if unit == "%", parts?.unit == nil, json.double != 0 {
-      doubts.append("has no % here: a cell like 0.5 is read as 0.5%, not as 50%")
+      doubts.append("holds percentages, but this cell has no % sign: a cell like 0.5 is read as 0.5%, not as 50%")
     }
     guard let reading else {
-      doubts.append("has a decimal point here, but its spelling is 1.234,5: a cell like 1.234 is read as 1234")
+      doubts.append(
+        "has the number format 1.234,5, but this cell has a decimal point: a cell like 1.234 is read as 1234")
       return json
     }
     guard let other = parts?.reading(number.other), other.text != reading.text else { return json }
     if isWhole, !reading.fraction.isEmpty {
       throw FormError(
-        "expected a whole number, but \(cell) has a fraction in the spelling \(number.rawValue), not thousands")
+        "expected a whole number, but \(cell) is read as a fraction, because "
+          + "the field's number format is \(number.rawValue)")
     }
     // Programs write decimal points. Spreadsheets with decimal commas put semicolons between cells.
     if (number == .comma) != (separator == UInt8(ascii: ";")) {
       let meaning = reading.fraction.isEmpty ? "1234, not as 1.234" : "1.234, not as 1234"
       doubts.append(
-        "has the spelling \(number.rawValue): a cell like 1\(cell.contains(",") ? "," : ".")234 is read as \(meaning)")
+        "has the number format \(number.rawValue), so a cell like "
+          + "1\(cell.contains(",") ? "," : ".")234 is read as \(meaning)")
     }
     return json
   }
@@ -47,7 +50,9 @@ extension ColumnSpelling {
     if let count = Int64(cell), DateText.text(count) != nil {
       guard date == nil, firstYear == nil else { throw FormError("expected a date, found the number \(cell)") }
       if 10_000..<10_000_000_000 ~= count || DateText.looksLikeYear(cell) {
-        doubts.append("has a number, which is read as milliseconds after 1970-01-01, not as seconds, a day or a year")
+        doubts.append(
+          "is a date, so the number in this cell is read as milliseconds "
+            + "after 1970-01-01, not as seconds, a day or a year")
       }
     }
     if let time = DateCell.isoTime(cell) { return time }

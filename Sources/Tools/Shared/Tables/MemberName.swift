@@ -33,8 +33,8 @@ package struct MemberName {
     let subject = "the \(kind) \"\(text.prefix(100))\""
     return switch meaning {
     case .member: nil
-    case .slip(let field): "\(subject) is taken as \(field.name)"
-    case .repeats(let name): "\(subject) is ignored, since another one is called \(name)"
+    case .slip(let field): "\(subject) is assumed to mean \(field.name)"
+    case .repeats(let name): "\(subject) is ignored, because \(name) is already given"
     case .unknown(let near): "\(subject) is ignored" + (near.map { "; did you mean \($0)?" } ?? "")
     }
   }

@@ -6,7 +6,8 @@ import JSON
 package struct QueryOptions: ParsableArguments {
   @Option(
     name: .customLong("where"),
-    help: ArgumentHelp("Only records that match this, such as 'total>20'; repeatable.", valueName: "condition"))
+    help: ArgumentHelp(
+      "Select only records that match this condition, such as 'total>20'; repeatable.", valueName: "condition"))
   package var conditions: [String] = []
 
   @Flag(name: .customLong("explain"), help: "Print the query plan instead of the records.")
@@ -23,7 +24,8 @@ package struct ListOptions: ParsableArguments {
   @Flag(name: .customLong("csv"), help: "Print records as CSV.")
   package var csv = false
 
-  @Flag(name: .customLong("exact"), help: "Keep CSV cells exact: no apostrophe before text that looks like a formula.")
+  @Flag(
+    name: .customLong("exact"), help: "Do not put an apostrophe before CSV cells that look like spreadsheet formulas.")
   package var isExact = false
 
   package init() {}

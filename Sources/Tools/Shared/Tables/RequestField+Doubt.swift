@@ -7,16 +7,16 @@ extension RequestField {
     guard case .number(let isWhole) = self.cell else { return nil }
     let digits = cell.utf8.drop { !$0.isDigit && $0 != UInt8(ascii: ".") && $0 != UInt8(ascii: ",") }
     let hasZeros = digits.first == UInt8(ascii: "0") && digits.dropFirst().first?.isDigit == true
-    var advice: String { "a table that is added with \(SurveyOptions.typed("spelling", name + "=text")) keeps them" }
+    var advice: String { "add the table with \(SurveyOptions.typed("spelling", name + "=text")) to keep them" }
     func sameKey(_ text: String, _ number: Int) -> String {
-      "is a number, so keys like \(text) and \(number) name one record; \(advice) apart"
+      "is a number, so keys like \(text) and \(number) refer to the same record; \(advice) apart"
     }
-    if hasZeros { return isInKey ? sameKey("007", 7) : "has leading zeros, which a number does not keep; \(advice)" }
+    if hasZeros { return isInKey ? sameKey("007", 7) : "is a number, so its leading zeros are lost; \(advice)" }
     if !isWhole, cell.utf8.count > 17, let number = value.double,
       let reading = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? [])?.reading(spelling?.number ?? .point),
       NumberSurvey.isRounded(reading, to: number)
     {
-      return "has more digits than a number keeps; \(advice)"
+      return "has more digits than a number can store; \(advice)"
     }
     guard isInKey, isWhole, !cell.utf8.allSatisfy(\.isDigit), value.integer != nil,
       let parts = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? []),

@@ -19,7 +19,7 @@ package struct SurveyOptions: ParsableArguments {
       form = sign.map { String(text[$0...].dropFirst()) } ?? text
       guard number != nil || date != nil || form == "text" && column != nil else {
         throw ValidationError(
-          "expected 1,234.5 or 1.234,5 or M/D/Y or D/M/Y or Y/M/D, also after COLUMN=, or COLUMN=text")
+          "expected FORM or COLUMN=FORM, where FORM is 1,234.5 or 1.234,5 or M/D/Y or D/M/Y or Y/M/D; or COLUMN=text")
       }
     }
   }
@@ -34,7 +34,7 @@ package struct SurveyOptions: ParsableArguments {
     init(_ text: String) throws {
       guard let sign = text.lastIndex(of: "="), case let name = String(text[sign...].dropFirst()),
         Self.names.contains(name)
-      else { throw ValidationError("expected COLUMN= and one of \(Self.names.joined(separator: ", "))") }
+      else { throw ValidationError("expected COLUMN=TYPE, where TYPE is one of \(Self.names.joined(separator: ", "))") }
       (column, self.name) = (TableHeader.fieldName(String(text[..<sign])), name)
     }
   }
@@ -57,17 +57,18 @@ package struct SurveyOptions: ParsableArguments {
 
   @Option(
     parsing: .unconditionalSingleValue,
-    help: ArgumentHelp("A text that means no value in a column of numbers or dates; repeatable.", valueName: "word"))
+    help: ArgumentHelp(
+      "Treat this text as a missing value in columns of numbers or dates; repeatable.", valueName: "word"))
   var missing: [String] = []
 
-  @Option(help: ArgumentHelp("The earliest year that two digits can mean (default: 1969).", valueName: "year"))
+  @Option(help: ArgumentHelp("The earliest year that a two-digit year can mean (default: 1969).", valueName: "year"))
   var firstYear: Int?
 
   package init() {}
 
   package func validate() throws {
     if let firstYear, !ColumnSpelling.firstYears.contains(firstYear) {
-      throw ValidationError("--first-year takes a year with four digits")
+      throw ValidationError("--first-year must be a year with four digits")
     }
   }
 

@@ -27,11 +27,13 @@ struct TableDoubts {
 
   var warnings: [String] {
     var found = numbers.compactMap { column in
-      column.survey.twins.map { "\(column.name): \($0) and \($1) become one number" }
+      column.survey.twins.map { "\(column.name): \($0) and \($1) are read as the same number" }
         ?? column.survey.versions.map { "\(column.name): \($0) and \($1) may be versions, but are read as numbers" }
     }
     if let lastLabel, ["total", "totals", "grand total"].contains(lastLabel.lowercased().prefix { $0 != ":" }) {
-      found.append("the last row is called \(lastLabel), and would become a record; `sed '$d'` leaves it out")
+      found.append(
+        "the last row is labelled \(lastLabel) and looks like a sum, but is "
+          + "treated as a record; `sed '$d'` leaves it out")
     }
     return found
   }

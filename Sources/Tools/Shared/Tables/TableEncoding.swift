@@ -8,7 +8,7 @@ package enum TableEncoding: String, CaseIterable, ExpressibleByArgument, Sendabl
   case cyrillic = "windows-1251"
   case macintosh
 
-  static let advice = "name it, like --encoding windows-1252"
+  static let advice = "give the encoding, such as --encoding windows-1252"
 
   /// As in browsers, Latin-1 means Windows-1252, which has letters in place of its control characters.
   package init?(argument: String) {

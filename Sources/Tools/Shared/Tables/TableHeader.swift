@@ -54,14 +54,16 @@ struct TableHeader {
       && (separator == 9 || line.bytes.first == UInt8(ascii: "\""))
   }
 
-  static let adviceForSpaces = "there is only one column: if spaces separate the cells, `tr -s ' ' ,` puts commas there"
+  static let adviceForSpaces =
+    "the table has only one column; if spaces separate its cells, `tr -s ' ' ,` turns them into commas"
 
   /// Why the table as a whole may have been misread, when a row is invalid.
   var doubts: [String] {
     if cells.count == 1 { return cells[0].contains(" ") ? [Self.adviceForSpaces] : [] }
     guard cells[0].hasSuffix(":") || cells[0].hasPrefix("#") else { return [] }
     return [
-      "\(cells[0].prefix(40)) begins the header; if that is a note, `sed -n FIRST,LASTp` keeps only the lines of the table"
+      "the header begins with \(cells[0].prefix(40)); if that line is a comment, use "
+        + "`sed -n FIRST,LASTp` to keep only the lines of the table"
     ]
   }
 

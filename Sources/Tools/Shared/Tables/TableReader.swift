@@ -121,7 +121,7 @@ final class TableReader {
       }
       if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
         if takesEmptyRows, !first.isBlank || columns.count == 1 {
-          skipped = ["rows without any value are skipped, such as the one before"]
+          skipped = ["an empty row before this row was skipped, as all rows without values are"]
         }
         continue
       }
@@ -134,14 +134,16 @@ final class TableReader {
         if !hasToldOfQuote, let last = others.last, resembleRows(others) {
           hasToldOfQuote = true
           said.append(
-            "lines \(first.number) to \(last.number) are one row; if they are several, look for a stray quotation mark")
+            "lines \(first.number) to \(last.number) are read as one row; if they "
+              + "should be separate rows, look for a stray quotation mark")
         }
         // A table may end without a line end, so a cut in its last cell cannot be refused.
         if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count <= columns.count,
           let field = fields[row.cells.count - 1]
         {
           said.append(
-            "the table has no line end after its last row: if it was cut off, \(field.name) is incomplete there")
+            "the last row has no line end: if the table was cut off, the value "
+              + "of \(field.name) in that row is incomplete")
         }
         return RequestReader.Item(line: first.number, content: .success(request), remarks: said)
       } catch {
@@ -172,14 +174,14 @@ final class TableReader {
     let width = lines.contains(where: \.lacksEnd) ? columns.count : width
     guard row.cells.count < width, !mayBeShort else { return }
     throw FormError(
-      "the row has \(counted(row.cells.count, "cell")), the header \(width): it was cut off, "
-        + "or lacks its empty cells, which --short-rows allows")
+      "the row has \(counted(row.cells.count, "cell")), but the header has \(width); the row "
+        + "was cut off, or omits empty cells (pass --short-rows to allow that)")
   }
 
   private func request(_ row: TableRow, _ said: inout [String]) throws(FormError) -> JSON {
     let cells = row.cells + repeatElement("", count: max(0, columns.count - row.cells.count))
     if let extra = cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
-      throw FormError("there are more cells than columns: \(extra)")
+      throw FormError("the row has more cells than the header; the first extra value is \(extra)")
     }
     var object = JSONObject()
     for (place, cell) in zip(fields.indices, cells) {

@@ -59,7 +59,8 @@ package struct TableSurvey {
       }
       guard key.isEmpty || key.count < wantedKey.count || keys.insert(key.hashValue).inserted else {
         throw ToolError(
-          .usage, "line \(item.line) of \(source) has the key of an earlier one", hint: "add --key, or leave it out")
+          .usage, "line \(item.line) of \(source) has the same key as an earlier line",
+          hint: "add another column to the key with a further --key, or leave out --key")
       }
     }
     warnings += reader.finalWarnings
@@ -113,7 +114,9 @@ package struct TableSurvey {
       guard let name = choice.column, case let column = try column(name), !column.followsUser else { continue }
       throw ToolError(
         .usage, "\(source): \(name) cannot be read as \(choice.form)" + (column.reason.map { ", since \($0)" } ?? ""),
-        hint: header == nil ? "spellings are for tables, not for JSON" : "--missing names a cell that means no value")
+        hint: header == nil
+          ? "--spelling applies only to tables such as CSV, not to JSON"
+          : "if such a cell means no value, pass its text to --missing")
     }
     for given in options.type {
       guard case let column = try column(given.column), column.type != column.givenType else { continue }
@@ -123,12 +126,13 @@ package struct TableSurvey {
           + (column.reason
             ?? (column.kind == .int && given.name == "uint"
               ? "it has a negative number" : "it is read as \(column.type)")),
-        hint: "--spelling and --missing say how to read its cells")
+        hint: "use --spelling and --missing to say how the column's cells are read")
     }
     warnings += columns.compactMap { column in column.warning.map { "\(column.name): \($0)" } }
     guard let cells = header?.cells else { return }
     if let cell = header?.cellOfData(above: surveys, firstRecord, options) {
-      warnings.append("the header looks like data, such as \(cell): if it is a row, put a line with names above it")
+      warnings.append(
+        "the header looks like data, such as \(cell): if the table has no header, add a first line with column names")
     }
     let words = firstRecord[cells.first ?? ""]?.string?.split(separator: " ") ?? []
     if cells.count == 1, words.count(where: { Double($0) != nil }) > 1 {
@@ -139,14 +143,18 @@ package struct TableSurvey {
   private func column(_ name: String) throws(ToolError) -> ColumnChoice {
     if let column = columns.first(where: { $0.name.isExactly(name) }) { return column }
     throw ToolError(
-      .usage, "\(source) has no column \(name)", hint: "there are: \(columns.map(\.name).joined(separator: ", "))")
+      .usage, "\(source) has no column \(name)", hint: "the columns are: \(columns.map(\.name).joined(separator: ", "))"
+    )
   }
 
   /// The description of a database with one collection, and a line for people about each field.
   package func description(of name: String) throws(ToolError) -> (json: JSON, fields: [(name: String, text: String)]) {
     var key = options.key.map(TableHeader.fieldName)
     for name in key where try column(name).keyCount != rowCount {
-      throw ToolError(.usage, "a key needs a text, a whole number or a date in each row, which \(name) lacks")
+      throw ToolError(
+        .usage,
+        "the column \(name) cannot be part of the key: a key column needs a "
+          + "text, a whole number or a date in every row")
     }
     // pandas and R number the rows of each file anew, so a later load would replace other records.
     let found = columns.filter { $0.isUnique && $0.keyCount == rowCount && (!$0.column.isUnnamed || $0.kind != .int) }

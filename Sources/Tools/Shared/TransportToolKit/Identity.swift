@@ -15,7 +15,8 @@ package struct Identity: ParsableArguments {
   private static let state = Mutex<(file: String?, keyPair: KeyPair?)>((nil, nil))
 
   package static let hint =
-    "`rpc-call --make-identity FILE` makes a key, --identity FILE uses it, and `registry-admin grant NAME --key KEY` admits it"
+    "create a caller key with `rpc-call --make-identity FILE`, allow it with "
+    + "`registry-admin grant NAME --key KEY`, and pass --identity FILE"
 
   package init() {}
 
@@ -42,7 +43,9 @@ extension ToolError {
   package static func notAuthorized(_ caller: KeyPair, at place: String, _ text: String) -> ToolError {
     let (key, reason) = (KeyIdentifier.encode(caller.publicKey), text.drop { $0 != ":" })
     return ToolError(
-      .refused, reason.isEmpty ? "\(place) does not let \(key) write" : "\(place) refuses \(key)\(reason)",
+      .refused,
+      reason.isEmpty
+        ? "\(place) does not allow the caller key \(key) to write" : "\(place) refuses the caller key \(key)\(reason)",
       hint: Identity.hint)
   }
 }

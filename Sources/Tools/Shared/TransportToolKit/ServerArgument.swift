@@ -48,13 +48,14 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   /// Refuses an address alone.
   package static func requireKeys(_ servers: [ServerArgument], option: String) throws {
     guard let server = servers.first(where: \.peer.lacksKey) else { return }
-    throw ValidationError("\(option) \(server.address): \(flaw(of: "\(server.address)")); with --base it is not needed")
+    throw ValidationError(
+      "\(option) \(server.address): \(flaw(of: "\(server.address)")); with --base, the key is not needed")
   }
 
   private static func flaw(of text: String) -> String {
-    let source = "the server prints it after \"listening\" when it starts"
+    let source = "the server prints its key and address after \"listening\" when it starts"
     if text.hasPrefix("http://") || text.hasPrefix("https://") {
-      return "that is an address for HTTP, not KEY@HOST:PORT; \(source)"
+      return "expected KEY@HOST:PORT, not an HTTP URL; \(source)"
     }
     let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2, !parts[0].isEmpty else {
@@ -62,9 +63,9 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
       return "the server's key is missing: write KEY@\(address); \(source)"
     }
     guard (try? KeyIdentifier.decode(parts[0])) != nil else {
-      return "the text before the @ is not the server's key; \(source)"
+      return "the text before the @ is not a valid server key; \(source)"
     }
-    return "after the @ comes HOST:PORT with a port from 1 to 65535, [IPV6]:PORT or unix:PATH"
+    return "the address after the @ must be HOST:PORT with a port from 1 to 65535, [IPV6]:PORT or unix:PATH"
   }
 
   /// The servers in the settings, separated by white space or commas.
@@ -74,7 +75,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
     for word in ServerLists.servers(in: text) {
       guard let server = ServerArgument(argument: word) else {
         throw ToolError(
-          .usage, "\(settings.place(of: .server)): not a server: \(word)",
+          .usage, "\(settings.place(of: .server)): invalid server address: \(word)",
           hint: flaw(of: word))
       }
       servers.append(server)

@@ -12,14 +12,16 @@ extension ToolError {
     switch error {
     case .listenFailed(let address, _):
       self.init(.localIO, "\(error)")
-      if case .tcp(_, let port) = address, port != 0 { hints = ["port 0 lets the system choose a free one"] }
+      if case .tcp(_, let port) = address, port != 0 { hints = ["use port 0 to let the system choose a free port"] }
     case .secureStream(.unexpectedRemoteKey):
       self.init(
-        .integrity, "another peer answered: \(error)", hint: "a peer that listens prints its KEY@HOST:PORT")
+        .integrity, "a peer with a different key answered: \(error)",
+        hint: "use the KEY@HOST:PORT that the peer prints when it starts listening")
     case .notAdmitted, .closedByPeer:
       self.init(
         .temporary, "\(error)",
-        hint: "it may admit only other keys, as a private registry does; --identity FILE connects with your key")
+        hint: "the peer may admit only certain keys, as a private registry does; "
+          + "pass --identity FILE to connect with your key")
     default: self.init(.temporary, "\(error)")
     }
   }

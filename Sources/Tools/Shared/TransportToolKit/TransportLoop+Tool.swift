@@ -41,7 +41,7 @@ extension TransportLoop {
       use(endpoint)
       nodes.follow(endpoint.setNodes)
     } catch {
-      throw ToolError(.localIO, "\(error)", hint: "--dht-port names another UDP port")
+      throw ToolError(.localIO, "\(error)", hint: "choose another UDP port with --dht-port")
     }
   }
 

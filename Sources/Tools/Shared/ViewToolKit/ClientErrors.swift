@@ -26,16 +26,19 @@ extension NodeClient.Refusal: ToolErrorConvertible {
     )
     return switch code {
     case .unknownMethod where method.contains("/"):
-      ToolError(.incompatible, "\(place) makes no fresh reads", hint: "JavaScript nodes and earlier releases do not")
+      ToolError(
+        .incompatible, "\(place) does not support fresh reads",
+        hint: "JavaScript nodes and earlier releases of hypertools lack this feature")
     case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
     case .unknownMethod:
       ToolError(
-        .incompatible, "\(place) does not know \(method)",
-        hint: "versions need nodes of 0.2.0 or later, and the address at which they listen for peers")
+        .incompatible, "\(place) does not support the method \(method)",
+        hint:
+          "model versions require a node of release 0.2.0 or later, called at the address where it listens for peers")
     case .noDrives:
       ToolError(
-        .refused, "\(place) keeps no files: it runs without --drives",
-        hint: "start it with --drives, or use another node")
+        .refused, "\(place) stores no model files, because it runs without --drives",
+        hint: "start that node with --drives, or use another node")
     case .tooFewReplicas: ToolError(.refused, reason)
     default: ToolError(code == .otherSchema ? .negative : status, "\(place) refuses \(method): \(reason)")
     }

@@ -11,14 +11,15 @@ package struct ProofOptions: ParsableArguments {
 
   @Option(
     name: .customLong("proof"),
-    help: ArgumentHelp("With --base: answer from this proof, without network or store.", valueName: "file"),
+    help: ArgumentHelp(
+      "With --base: read the answer from this saved proof, without a network or a store.", valueName: "file"),
     completion: .file())
   package var source: String?
 
   package init() {}
 
   package func validate() throws {
-    if target != nil, source != nil { throw ValidationError("--proof reads a proof, and --save-proof makes one") }
+    if target != nil, source != nil { throw ValidationError("only one of --proof and --save-proof can be given") }
   }
 }
 

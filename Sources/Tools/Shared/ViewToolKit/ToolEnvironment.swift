@@ -37,17 +37,19 @@ package struct ToolEnvironment: ReaderEnvironment {
     switch event {
     case .failover(let reason): Messages.warning(reason.toolError.message)
     case .logsOfIndexersMissing:
-      Messages.warning("the nodes lack the logs of most indexers: if these have changed, the state is old")
+      Messages.warning("the nodes lack the logs of most indexers, so the answer is stale if the indexers have changed")
     case .twoClusters(let other):
       Messages.warning(
-        "two clusters sign under this key: one was restored from a backup, or has replaced its indexers by force")
+        "two separate clusters sign under this key: one of them was restored "
+          + "from a backup, or has replaced its indexers by force")
       Messages.hint(
-        "ask an operator which is right; one read with --system \(KeyIdentifier.encode(other)) switches to the other cluster"
+        "ask an operator which cluster is right; to switch to the other cluster, "
+          + "read once with --system \(KeyIdentifier.encode(other))"
       )
     case .unproven(let node):
       Messages.warning(
-        "nothing proves that these nodes belong to the registry: they run other software or another release")
-      Messages.hint("to trust one, name it with its key: \(node)")
+        "cannot verify that these nodes belong to the registry, because they run other software or another release")
+      Messages.hint("to trust one of these nodes, give its address with its key: \(node)")
     case .connected(let peer): note("connected to \(peer)")
     case .opened(let length): note("the view has \(counted(length, "block"))")
     case .fetched(let index, let count): note("fetched block \(index), \(count) bytes")
@@ -70,7 +72,8 @@ package struct ToolEnvironment: ReaderEnvironment {
     guard let path = Self.path(key), access(path, F_OK) == 0 else { return nil }
     var reader = try RecordReader(path: path, framing: .whole, isReplaceable: true)
     guard let state = try? SeenState(decoding: reader.next() ?? []) else {
-      throw ToolError(.integrity, "\(path) is damaged", hint: "it holds the state that was read last; remove it")
+      throw ToolError(
+        .integrity, "\(path) is damaged", hint: "remove the file; it only records the state that was read last")
     }
     return state
   }

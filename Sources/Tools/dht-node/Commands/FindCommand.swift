@@ -3,7 +3,7 @@ import ToolKit
 
 struct FindCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "find", abstract: "Show which peers announce a key, and through which nodes.")
+    commandName: "find", abstract: "Show which peers announce a key, and at which DHT nodes.")
 
   @OptionGroup var search: SearchOptions
 

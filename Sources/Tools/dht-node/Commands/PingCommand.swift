@@ -7,17 +7,17 @@ import TransportToolKit
 
 struct PingCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ping", abstract: "Show how fast a DHT node answers, its id, and how it sees this machine.")
+    commandName: "ping", abstract: "Show a DHT node's response time, its id, and this machine's address as it sees it.")
 
   @OptionGroup var patience: PatienceOptions
 
   @Flag(name: .customLong("json"), help: "Print stable JSON.")
   var json = false
 
-  @Argument(help: "The node: HOST or HOST:PORT.")
+  @Argument(help: "The DHT node: HOST or HOST:PORT.")
   var node: HostArgument
 
-  func validate() throws { if node.port == 0 { throw ValidationError("a node has no port 0") } }
+  func validate() throws { if node.port == 0 { throw ValidationError("the port of a DHT node cannot be 0") } }
 
   func run() throws {
     let address = try node.address()
@@ -25,7 +25,8 @@ struct PingCommand: ParsableCommand {
     let pong = try Ping(address: address, sends: Int((timeout + 999) / 1000)).answer(timeout: timeout)
     guard let pong else {
       throw ToolError(
-        .temporary, "\(address) does not answer", hint: "does a node run there, and do UDP packets get through?")
+        .temporary, "\(address) does not answer",
+        hint: "check that a DHT node runs at that address, and that UDP packets get through")
     }
     let output = Output.standard()
     if json {

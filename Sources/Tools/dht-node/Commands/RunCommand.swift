@@ -20,13 +20,18 @@ struct RunCommand: ParsableCommand {
   @Option(
     name: .customLong("listen"),
     help: ArgumentHelp(
-      "Listen here: HOST or HOST:PORT (default: 127.0.0.1, with --address all addresses of this machine).",
+      "The address to listen on: HOST or HOST:PORT (default: 127.0.0.1; "
+        + "with --address, all addresses of this machine).",
       valueName: "host"))
   var listen: HostArgument?
 
   @OptionGroup var readiness: ReadinessOptions
 
-  func validate() throws { if address?.port == 0 { throw ValidationError("others cannot reach port 0") } }
+  func validate() throws {
+    if address?.port == 0 {
+      throw ValidationError("the port of --address cannot be 0, because other machines cannot connect to port 0")
+    }
+  }
 
   func run() throws {
     let derived = address == nil && listen == nil ? try NodePlace(joining: dht.nodes()) : nil
@@ -62,7 +67,7 @@ struct RunCommand: ParsableCommand {
           let node = ServingNode(on: socket, address: own, nodes: others) { knowsOthers in
             if !knowsOthers, let first = others.first {
               Messages.warning("no node of the DHT answers; this DHT node keeps trying")
-              Messages.hint("`dht-node ping \(first)` asks one of them")
+              Messages.hint("`dht-node ping \(first)` checks whether that DHT node is reachable")
             }
             readiness.announce()
           }

@@ -29,7 +29,7 @@ struct NodePlace {
     guard host.bits != 0 else {
       throw ToolError(
         .usage, "other DHT nodes need a single address at which to reach this one",
-        hint: "--address HOST says where they reach it")
+        hint: "pass --address HOST with the address at which other machines reach this DHT node")
     }
   }
 
@@ -52,8 +52,8 @@ struct NodePlace {
     let others = nodes.filter { $0 != own }
     if own.host.isLoopback, let far = others.first(where: { !$0.host.isLoopback }) {
       throw ToolError(
-        .usage, "only this machine can reach the new node, but \(far) is elsewhere",
-        hint: "--address HOST says where other machines reach it")
+        .usage, "the new DHT node is reachable only from this machine, but the DHT node \(far) is on another machine",
+        hint: "pass --address HOST with the address at which other machines reach this DHT node")
     }
     return others
   }

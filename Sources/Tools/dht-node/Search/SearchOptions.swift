@@ -33,10 +33,11 @@ struct SearchOptions: ParsableArguments {
     guard found.peers.isEmpty else { return }
     if found.answerCount == 0 {
       throw ToolError(
-        .temporary, "no node of the DHT answers", hint: "`dht-node ping \(nodes[0])` asks one of them")
+        .temporary, "no node of the DHT answers",
+        hint: "`dht-node ping \(nodes[0])` checks whether that DHT node is reachable")
     }
     if !found.isComplete {
-      throw ToolError(.temporary, "the search did not end in time", hint: "--timeout gives it more time")
+      throw ToolError(.temporary, "the search in the DHT timed out", hint: "raise --timeout")
     }
     throw NegativeAnswer()
   }

@@ -53,7 +53,7 @@ struct CallWindow {
     let isOpen = input.read(descriptor)
     do throws(LineBuffer.TooLong) {
       while let line = try input.next() {
-        guard let call = popFirst() else { return (isOpen, "wrote a line that answers no call") }
+        guard let call = popFirst() else { return (isOpen, "wrote a line although no call was waiting for an answer") }
         do throws(CommandFailure) {
           call.reply(try LineProtocol.answer(line))
         } catch {

@@ -74,7 +74,7 @@ extension CommandFailure {
     case .start(let error): Self.error("\(error)", "COMMAND_FAILED")
     case .status(let status, let line):
       Self.error(line.isEmpty ? "the command ended with status \(status)" : line, "COMMAND_FAILED", "status \(status)")
-    case .timeout: Self.error("the command took too long", "COMMAND_TIMEOUT")
+    case .timeout: Self.error("the command timed out", "COMMAND_TIMEOUT")
     case .tooLarge(let limit): Self.error("the command wrote more than \(limit) bytes", "TOO_LARGE")
     case .busy: Self.error("too many calls wait for the command", "BUSY")
     case .unstarted: Self.error("the call waited too long for the command, and was never passed to it", "BUSY")

@@ -69,10 +69,10 @@ final class LineProcess: CommandHandler {
         let reason = serve(&child, &window)
         for call in window.takeCalls() { call.fail(.ended) }
         if isStopped { return }
-        reporter.problem("the command of \(method) \(reason), and will be started again")
+        reporter.problem("the command for the method \(method) \(reason), and will be restarted")
         if window.hasAnswered { pause = .milliseconds(100) }
       } catch {
-        reporter.problem("the command of \(method): \(error)")
+        reporter.problem("the command for the method \(method) failed: \(error)")
       }
       wait(until: .now + pause)
       pause = min(pause * 2, .seconds(10))

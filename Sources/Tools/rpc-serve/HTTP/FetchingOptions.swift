@@ -15,13 +15,15 @@ struct FetchingOptions: ParsableArguments {
 
   @Option(
     name: .customLong("upstream-refresh"),
-    help: ArgumentHelp("When to ask the upstream hub again about a branch, or never (default: 10m).", valueName: "time")
+    help: ArgumentHelp(
+      "How long to wait before asking the upstream hub about a branch again, or never (default: 10m).",
+      valueName: "time")
   )
   var refresh: String?
 
   @Option(
     name: .customLong("upstream-keep"),
-    help: ArgumentHelp("The space for files from the upstream hub (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The disk space for files from the upstream hub (default: 500G).", valueName: "size"))
   var size: SizeArgument?
 
   /// Each of up to 240 requests to an upstream has a file, and sockets in libcurl.
@@ -33,16 +35,18 @@ struct FetchingOptions: ParsableArguments {
     ]
     where isGiven && upstream.address == nil { throw ValidationError("\(name) needs --upstream") }
     if upstream.address != nil, patterns.isEmpty {
-      throw ValidationError("--upstream needs --upstream-allow with the names that may come: 'OWNER/*', or '*' for all")
+      throw ValidationError(
+        "--upstream requires --upstream-allow with the models that may be fetched: 'OWNER/*', or '*' for all")
     }
     if let odd = patterns.first(where: {
       $0.isEmpty || $0.hasSuffix("/") || $0.contains { $0.isWhitespace || ",@:".contains($0) }
     }) {
       throw ValidationError(
-        "no name fits --upstream-allow '\(odd)': write OWNER/NAME or 'OWNER/*', and repeat the option for more")
+        "--upstream-allow '\(odd)' cannot match any model name: write OWNER/NAME "
+          + "or 'OWNER/*', and repeat the option for more patterns")
     }
     if let refresh, refresh != "never", DurationArgument(argument: refresh) == nil {
-      throw ValidationError("--upstream-refresh takes a time such as 10m, or never")
+      throw ValidationError("--upstream-refresh must be a duration such as 10m, or never")
     }
   }
 

@@ -37,18 +37,19 @@ struct HTTPOptions: ParsableArguments {
   @Option(
     name: .customLong("http-read"),
     help: ArgumentHelp(
-      "Who may read over HTTP (default: token if other machines can reach the server, else this machine).",
+      "Who may read over HTTP (default: only clients with a token if other machines "
+        + "can reach the server, else every client on this machine).",
       valueName: "who"))
   var readers: Readers?
 
   @Option(
     name: .customLong("http-url"),
-    help: ArgumentHelp("The URL under which clients know this server: https://HOST/PATH/.", valueName: "url"))
+    help: ArgumentHelp("The public URL at which clients reach this server: https://HOST/PATH/.", valueName: "url"))
   var url: String?
 
   @Option(
     name: .customLong("http-uploads"),
-    help: ArgumentHelp("The space for unfinished uploads of models (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The disk space for unfinished uploads of models (default: 500G).", valueName: "size"))
   var uploadSize: SizeArgument?
 
   @Option(
@@ -80,7 +81,7 @@ struct HTTPOptions: ParsableArguments {
 
   func validate() throws {
     if case .unix(let path)? = listen?.address, path.hasPrefix("https://") {
-      throw ValidationError("--http serves no TLS; give \(path) to --https")
+      throw ValidationError("--http does not serve TLS; pass \(path) to --https instead")
     }
     let ofSocket = [("--http-group", group != nil), ("--http-mode", mode != nil)]
     let others = [
@@ -93,12 +94,12 @@ struct HTTPOptions: ParsableArguments {
       throw ValidationError("\(name) needs --http or --https")
     }
     if let connectionCount, !(1...1_000_000).contains(connectionCount) {
-      throw ValidationError("--http-connections takes 1 to 1000000")
+      throw ValidationError("--http-connections must be a number from 1 to 1000000")
     }
     for (name, texts) in [("--http-origin", origins), ("--http-app-origin", applicationOrigins)] {
       guard let text = texts.first(where: { Origin(typed: $0) == nil }) else { continue }
       throw ValidationError(
-        "\(name) takes the scheme, host and port of a page, as in https://app.example.org, not \(text)")
+        "\(name) must be an origin (scheme, host and port) such as https://app.example.org, not \(text)")
     }
     if let group, group.number == nil { throw ValidationError("this machine has no group \(group.name)") }
   }
@@ -139,7 +140,7 @@ struct HTTPOptions: ParsableArguments {
     if let url {
       do { publicAddress = try PublicAddress(url) } catch {
         let place = self.url == nil ? settings.place(of: .httpURL) : "--http-url"
-        throw ToolError(.usage, "\(place): not a public address: \(url)", hint: error.description)
+        throw ToolError(.usage, "\(place): invalid public URL: \(url)", hint: error.description)
       }
     }
     let chosen = try chosenReaders(settings)
@@ -149,13 +150,13 @@ struct HTTPOptions: ParsableArguments {
     if needsToken || chosen == nil && secure.listen != nil, tokenFile == nil, !hasRights() {
       let cause =
         reached.map { "other machines can reach \($0)" }
-        ?? (chosen == nil ? "clients over HTTPS need a token" : "the server needs a token for reading")
+        ?? (chosen == nil ? "clients over HTTPS need a token" : "reading requires a token")
       throw ToolError(
-        .usage, "\(cause), but no option names the tokens of those who may use it",
+        .usage, "\(cause), but no tokens are configured for HTTP clients",
         hints: [
           RPCServe.grantHint,
-          "--http-tokens FILE names a file of tokens, which `registry-admin make-token FILE NAME` writes",
-          "--http-read anyone lets all who can reach the server read",
+          "pass --http-tokens FILE with a file of tokens, which `registry-admin make-token FILE NAME` creates",
+          "pass --http-read anyone to let everybody who can reach the server read",
         ] + (exposed == nil ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
     }
     // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
@@ -168,7 +169,7 @@ struct HTTPOptions: ParsableArguments {
   private func chosenReaders(_ settings: Settings) throws -> Readers? {
     guard readers == nil, let text = settings.value(.httpRead) else { return readers }
     guard let chosen = Readers(rawValue: text) else {
-      throw ToolError(.usage, "\(settings.place(of: .httpRead)): http-read is token or anyone, not \(text)")
+      throw ToolError(.usage, "\(settings.place(of: .httpRead)): http-read must be token or anyone, not \(text)")
     }
     return chosen
   }

@@ -36,7 +36,7 @@ struct HTTPSOptions: ParsableArguments {
     } catch {
       switch error {
       case .noLibrary:
-        throw ToolError(.incompatible, "\(error)", hint: "install OpenSSL 3, as by: apt-get install openssl")
+        throw ToolError(.incompatible, "\(error)", hint: "install OpenSSL 3, for example with: apt-get install openssl")
       case .unreadable: throw ToolError(.localIO, "\(error)")
       case .unusable: throw ToolError(.usage, "\(error)")
       }

@@ -32,7 +32,7 @@ struct SocketPermissions {
   func apply(to path: String) -> String? {
     if let group, let number = group.number, lchown(path, uid_t.max, number) != 0 {
       let reason = errno == EPERM ? "the server's user is not in that group" : String(cString: strerror(errno))
-      return "cannot give the socket to the group \(group.name): \(reason)"
+      return "cannot change the group of the socket to \(group.name): \(reason)"
     }
     guard let bits = mode?.bits ?? (group == nil ? nil : 0o660), chmod(path, bits) != 0 else { return nil }
     return "cannot change the mode of the socket: \(String(cString: strerror(errno)))"

@@ -44,7 +44,7 @@ final class FirstStartTrial: RPCService {
       }
     }
     if result != 0 {
-      throw .system("cannot listen on UDP port \(port)", errno, hint: "--dht-port names another UDP port")
+      throw .system("cannot listen on UDP port \(port)", errno, hint: "choose another UDP port with --dht-port")
     }
   }
 

@@ -108,7 +108,9 @@ final class WriteLog: @unchecked Sendable {
     try file.append(mark + bytes, mayBeTorn: state.gap != nil || state.failure != nil)
     guard let gap = state.gap.take() else { return }
     if let directory { AuditGap.save(nil, in: directory) }
-    if let loss = gap.loss { reporter.problem("\(file.path) lacks up to \(counted(loss.count, "write"))") }
+    if let loss = gap.loss {
+      reporter.problem("up to \(counted(loss.count, "write")) could not be recorded in the audit log \(file.path)")
+    }
   }
 
   /// Reports the result of an attempt.

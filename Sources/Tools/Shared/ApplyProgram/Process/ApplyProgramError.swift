@@ -34,11 +34,11 @@ extension ApplyProgramError: CustomStringConvertible {
   package var problem: String {
     switch cause {
     case .start(let reason): ": \(reason)"
-    case .ended(let status?, let wait): " ended with status \(status); waited for \(wait)"
-    case .ended(nil, let wait): " closed its output; waited for \(wait)"
-    case .timeout(let time, let wait): " wrote no line for \(time) ms; waited for \(wait)"
+    case .ended(let status?, let wait): " exited with status \(status) while hypertools waited for \(wait)"
+    case .ended(nil, let wait): " closed its output while hypertools waited for \(wait)"
+    case .timeout(let time, let wait): " timed out: it wrote no line for \(time) ms while hypertools waited for \(wait)"
     case .interrupted(let wait):
-      " wrote no line within a second after the signal to end; waited for \(wait)"
+      " wrote no line within a second after hypertools was told to stop; hypertools waited for \(wait)"
     case .nonsense(let error): " broke the protocol: \(error)"
     case .notDeterministic(let text): " is not deterministic: \(text)"
     }
@@ -47,7 +47,7 @@ extension ApplyProgramError: CustomStringConvertible {
 
 extension ApplyProgramError: ToolErrorConvertible {
   public var toolError: ToolError {
-    var hints = lastLines.map { "it wrote: \($0)" }
+    var hints = lastLines.map { "the program wrote to standard error: \($0)" }
     if let flaw = WindowsText.flaw(ofScriptIn: command) { hints.append(flaw) }
     let status: ExitStatus
     switch cause {
@@ -58,7 +58,8 @@ extension ApplyProgramError: ToolErrorConvertible {
     case .nonsense(.version): status = .incompatible
     case .nonsense, .notDeterministic: status = .integrity
     }
-    hints.append("nothing after the last commit is stored; the next run continues from that commit, see ab-apply(5)")
+    hints.append(
+      "the work since the last commit was not stored; the next run resumes from that commit, see ab-apply(5)")
     return ToolError(status, description, hints: hints)
   }
 }

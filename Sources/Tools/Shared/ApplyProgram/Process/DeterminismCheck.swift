@@ -111,7 +111,8 @@ public final class DeterminismCheck: ApplyAnswering {
   private func checkViews() throws(ApplyProgramError) {
     guard first.views != second.views else { return }
     throw failure(
-      "it names the views \(first.views.joined(separator: ", ")), then \(second.views.joined(separator: ", "))")
+      "one run declared the views \(first.views.joined(separator: ", ")), and "
+        + "another run declared \(second.views.joined(separator: ", "))")
   }
 
   private func difference(_ node: Checkout, _ a: ApplyResult, _ b: ApplyResult) -> ApplyProgramError {

@@ -150,8 +150,8 @@ package final class ProgramExchange {
   /// The expected output, for error messages. Also says when the program began a line but did not end it with a line
   /// feed.
   private func awaited(_ wait: String?) -> String {
-    guard let wait else { return "it to read" }
-    return hasMore ? "\(wait), which began but has no line feed at its end" : wait
+    guard let wait else { return "it to read its input" }
+    return hasMore ? "\(wait) (a line has begun, but its line feed is missing)" : wait
   }
 
   private func noteReading() {

@@ -29,19 +29,19 @@ extension ApplyProtocolError: CustomStringConvertible {
     case .notAnObject(let reason): "not a JSON object: \(reason)"
     case .type(let found?, let expected): "a line of type \"\(found)\" instead of \(expected)"
     case .type(nil, let expected): "a line without a type instead of \(expected)"
-    case .member(let name, let expected): "\(name) is not \(expected)"
+    case .member(let name, let expected): "the field \(name) must be \(expected)"
     case .version(let version): "it speaks version \(version) of the protocol, not \(ApplyLimits.version)"
     case .unasked: "an unexpected line"
-    case .tooLong(let limit): "a line of more than \(limit) bytes"
-    case .wrongBatch(let id, let expected): "an answer to batch \(id), not to batch \(expected)"
+    case .tooLong(let limit): "a line is longer than the limit of \(limit) bytes"
+    case .wrongBatch(let id, let expected): "expected an answer to batch \(expected), but got an answer to batch \(id)"
     case .resultCount(let count, let expected):
-      "\(counted(count, "result")) for \(counted(expected, "log entry", "log entries"))"
-    case .unknownView(let name): "a view \"\(name)\" that was not named at the start"
-    case .callInClassicView: "a host call, which classic views do not have"
+      "the answer has \(counted(count, "result")) for \(counted(expected, "log entry", "log entries"))"
+    case .unknownView(let name): "the view \"\(name)\" was not declared at the start"
+    case .callInClassicView: "it made a host call, but classic views do not support host calls"
     case .otherViews(let program, let commandLine):
-      "its views are \(program.joined(separator: ", ")), and the command line names"
-        + " \(commandLine.joined(separator: ", "))"
-    case .blockTooLarge(let size): "a block of \(size) bytes, more than \(ApplyLimits.blockByteCount)"
+      "it declares the views \(program.joined(separator: ", ")), but the "
+        + "command line names \(commandLine.joined(separator: ", "))"
+    case .blockTooLarge(let size): "a block of \(size) bytes exceeds the limit of \(ApplyLimits.blockByteCount) bytes"
     case .tooManyQuestions: "more than \(ApplyLimits.getCount) requests for blocks in one batch"
     }
   }

@@ -115,7 +115,9 @@ public struct ApplySession: Sendable {
     guard isGood, !views.isEmpty, views.count <= ApplyLimits.viewCount else {
       throw .member("views", expected: "an array of 1 to \(ApplyLimits.viewCount) different names")
     }
-    if mode == .classic, views.count > 1 { throw .member("views", expected: "one view, as a classic base has") }
+    if mode == .classic, views.count > 1 {
+      throw .member("views", expected: "a list of only one view for a classic base")
+    }
     codec = ApplyCodec(values: hello.values, blocks: hello.blocks, views: views)
     if let limit = hello.limit { nodeLimit = Int(min(limit, UInt64(ApplyLimits.nodeCount))) }
   }

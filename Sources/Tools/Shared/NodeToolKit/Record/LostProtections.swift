@@ -15,7 +15,7 @@ package struct LostProtections {
     /// How to start the responsible process again, with all protections that this process lacks.
     let restart: String
 
-    var text: String { "the node runs without its \(options.text): \(consequence)" }
+    var text: String { "the node runs without \(options.text), which it had before: \(consequence)" }
   }
 
   /// The running process that is responsible for some protections.
@@ -53,7 +53,7 @@ package struct LostProtections {
     let opening = all.filter(\.opensWrites)
     guard let first = opening.first else { return failure.map { [NodeWait(.unprotected, $0).asSentence] } ?? [] }
     let options = opening.map(\.options.text).joined(separator: " ")
-    let text = "the node runs without its \(options): \(first.consequence); \(remedy(for: opening))"
+    let text = "the node runs without \(options), which it had before: \(first.consequence); \(remedy(for: opening))"
     return [NodeWait(.unprotected, text).asSentence]
   }
 
@@ -62,7 +62,9 @@ package struct LostProtections {
     store = SafeText.word(Folder.absolute(directory))
     let expected: OptionList
     do { expected = try record.protections() } catch {
-      failure = "the node's protections are not known: \(error.message); \(NodeRecord.damageRemedy)"
+      failure =
+        "cannot check whether the node has lost protective options, such as --rights "
+        + "or --backup: \(error.message); \(NodeRecord.damageRemedy)"
       return
     }
     guard !expected.options.isEmpty else { return }
@@ -79,7 +81,8 @@ package struct LostProtections {
       for protection in lost.names.compactMap(Protection.init) {
         let writers = protection.namesWriters && !isDoor ? Self.unnamedWriters(of: node, process.options) : nil
         let otherwise =
-          isDoor && protection.namesWriters ? "the stage peers turns those callers away" : protection.consequence
+          isDoor && protection.namesWriters
+          ? "the peers stage now rejects the callers that this option admitted" : protection.consequence
         let loss = Loss(
           options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
           opensWrites: writers != nil && !record.hasOnlyRestoredPermissions,
@@ -94,7 +97,8 @@ package struct LostProtections {
     let names = Set(losses.flatMap(\.options.names)).sorted().map { "--forget \($0.dropFirst(2))" }.joined(
       separator: " ")
     return
-      "to get the protection back, \(restarts); to do without, run `registry-admin options --store \(store) \(names)`"
+      "to get the protection back, \(restarts); if the change is intended, run "
+      + "`registry-admin options --store \(store) \(names)`"
   }
 
   private static func processes(_ record: NodeRecord) -> [Process] {
@@ -138,7 +142,7 @@ package struct LostProtections {
     // Readers of `/health` must not see a command of `--exec`, which may hold a secret.
     let shown = wanted.filter { !$0.isCommand }
     return "restart the node as `registry-admin run --store \(store) \(shown.text)`"
-      + (shown == wanted ? "" : " with its commands")
+      + (shown == wanted ? "" : " plus its command options, such as --exec")
   }
 }
 

@@ -12,20 +12,22 @@ extension NodeRecord {
     if mark == Self.restoredMark {
       let lacking = (namesWriters ? [] : ["--rights"]) + ["--write-log", "--backup"].filter { !present.has($0) }
       let text =
-        "the backup had no options: if the old node had \(lacking.joined(separator: " or ")), give those options again"
+        "the restored backup did not include the node's options: if the old node ran with "
+        + "\(lacking.joined(separator: " or ")), give those options again"
       return lacking.isEmpty ? [] : [text]
     }
     guard let last = try? lastRun(), let expected = try? protections() else { return [] }
     return last.names.filter { !known.contains($0) }.compactMap { name in
       guard let protection = Protection(rawValue: name) else {
         let lost = last[name].filter { $0.isOwnAddress && !present.options.contains($0) }
-        return lost.options.isEmpty ? nil : "the last run had \(lost.text): others may not find this node"
+        return lost.options.isEmpty
+          ? nil : "the last run had \(lost.text), but this run does not: other nodes may not find this node"
       }
       guard expected.has(name), protection.isMissing(in: present) else { return nil }
       let consequence =
         protection.namesWriters && !namesWriters
         ? "unless the database has grants, every user of this machine may now write" : protection.consequence
-      return "the last run had \(last[name].text): \(consequence)"
+      return "the last run had \(last[name].text), but this run does not: \(consequence)"
     }
   }
 
@@ -33,11 +35,11 @@ extension NodeRecord {
   package func warningOfUnusedOptions(forRunWith given: OptionList) -> String? {
     let saved: OptionList?
     do { saved = try self.saved() } catch {
-      return "the saved options are unused, and cannot be read: \(error.message)"
+      return "this run ignores the store's saved options, which also cannot be read: \(error.message)"
     }
     let present = given.absolute
     guard saved?.names.contains(where: { saved?[$0] != present[$0] }) == true else { return nil }
-    return "the saved options are unused: `registry-admin options --store \(SafeText.word(directory))` shows them, "
-      + "and --saved uses them"
+    return "this run ignores the store's saved options: `registry-admin options --store "
+      + "\(SafeText.word(directory))` shows them, and --saved uses them"
   }
 }

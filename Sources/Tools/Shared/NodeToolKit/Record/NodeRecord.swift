@@ -118,7 +118,7 @@ package struct NodeRecord: Sendable {
     func attempt(_ step: () throws -> Void) -> Bool {
       do { try step() } catch {
         let cause = (error as? ToolError)?.message ?? "\(error)"
-        reporter.notice("the options of this run are not recorded: \(cause)", event: "last-run")
+        reporter.notice("cannot record the options of this run in the store: \(cause)", event: "last-run")
         return false
       }
       return true
@@ -169,7 +169,7 @@ package struct NodeRecord: Sendable {
 
   private static let protectionsComment = "The protections that the node has had."
   static let damageRemedy =
-    "correct that file, or delete it and compare the node's options with those that it should have"
+    "correct that file, or delete it and check that the node runs with all the options that it should have"
 
   /// The protections that the node has had, and that nobody has dropped on purpose.
   package func protections() throws(ToolError) -> OptionList {

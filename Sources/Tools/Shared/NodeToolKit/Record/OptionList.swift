@@ -178,8 +178,9 @@ package struct OptionList: Equatable {
       if let text = value, !Self.isPlain(text) { value = text.isEmpty ? "" : (try? JSON(parsing: text))?.string }
       guard name.hasPrefix("-"), let value else {
         throw ToolError(
-          .usage, "\(path):\(number): not an option",
-          hint: "a line has one option, such as --listen 9001, and no comment; quotes are those of a JSON string")
+          .usage, "\(path):\(number): this line is not a valid option",
+          hint: "write one option per line, such as --listen 9001, with no "
+            + "comment after it; quote a value as a JSON string")
       }
       let hasValue = line.endIndex != name.endIndex
       let isRelativeFile = Self.ofFiles.contains(String(name)) && hasValue && !value.hasPrefix("/") && value != "-"

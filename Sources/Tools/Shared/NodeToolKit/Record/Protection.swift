@@ -19,12 +19,12 @@ package enum Protection: String, CaseIterable {
   /// What follows when a node runs without the option.
   var consequence: String {
     switch self {
-    case .writers: "that permission to write has ended"
-    case .administrators: "that permission has ended"
-    case .rights: "those permissions have ended"
-    case .tokens: "HTTP clients are not asked for those tokens"
-    case .tokenForReading: "HTTP may not ask readers for a token"
-    case .auditLog: "the audit log has ended"
+    case .writers: "those caller keys have lost their permission to write"
+    case .administrators: "those caller keys have lost their admin permission"
+    case .rights: "the permissions in that file no longer apply"
+    case .tokens: "the tokens in that file are no longer required of HTTP clients"
+    case .tokenForReading: "HTTP clients may now be able to read without a token"
+    case .auditLog: "writes are no longer recorded in the audit log"
     case .backup: "this node makes no backups"
     case .backupOfSecrets: "backups lack the node's secret keys"
     case .replicas: "this node keeps no replicas of models"

@@ -36,10 +36,10 @@ extension JSONObject {
     self.init()
     guard flags.contains(.extra) else { return }
     guard let object = (try? JSON(parsingExactly: reader.buffer()))?.object, !object.isEmpty else {
-      throw .invalid("Further members are not a JSON object")
+      throw .invalid("The extra fields are not a JSON object")
     }
     for name in object.keys where name == "type" || type.memberNames.contains(name) {
-      throw .invalid("The member \(name) of the type is among the further members")
+      throw .invalid("The extra fields contain \(name), which is a standard field of this record type")
     }
     self = object
   }

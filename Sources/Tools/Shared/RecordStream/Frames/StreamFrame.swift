@@ -94,7 +94,9 @@ package enum StreamFrame {
     var reader = Reader(bytes)
     do {
       let body = try Body(from: &reader)
-      guard reader.remaining == 0 else { throw DecodingError.invalid("\(reader.remaining) bytes too many") }
+      guard reader.remaining == 0 else {
+        throw DecodingError.invalid("\(reader.remaining) bytes are left over after the record")
+      }
       return body
     } catch { throw .frame("\(error)") }
   }

@@ -34,7 +34,8 @@ public struct LineRecords: ~Copyable {
   private func examine(_ first: [UInt8]) throws(ToolError) {
     if first.starts(with: [0xff, 0xfe]) || first.starts(with: [0xfe, 0xff]) {
       throw ToolError(
-        .usage, "\(name) is UTF-16 text, and lines are split as bytes", hint: "--text reads it")
+        .usage, "\(name) is UTF-16 text, which cannot be split into lines as raw bytes",
+        hint: "pass --text to decode it")
     }
     if first.last == 0x0d {
       Messages.warning("the lines of \(name) end with CR LF, and the CR is kept; --text removes it")

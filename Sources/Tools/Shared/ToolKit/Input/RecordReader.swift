@@ -163,7 +163,8 @@ public struct RecordReader: ~Copyable {
     while end - start < length {
       if try !fill() {
         throw ToolError(
-          .usage, "\(name) ends within record \(count + 1)", hint: "the input was cut off or is not length-prefixed")
+          .usage, "\(name) ends in the middle of record \(count + 1)",
+          hint: "the input was cut off or is not length-prefixed")
       }
     }
   }
@@ -180,7 +181,9 @@ public struct RecordReader: ~Copyable {
     let isArray = framing == .textLines && buffer[start] == UInt8(ascii: "[")
     return ToolError(
       .usage, "record \(count + 1) of \(name) is larger than \(counted(limit, "byte"))",
-      hint: isArray ? "`jq -c '.[]'` writes each item of a JSON array on a line of its own" : "is the separator right?")
+      hint: isArray
+        ? "`jq -c '.[]'` writes each item of a JSON array on a line of its own"
+        : "check that the input uses the expected separator between records")
   }
 
   /// Reads more bytes after `end`; false at the end of the stream.

@@ -67,13 +67,13 @@ public struct TextDecoder {
       try append(unit, to: &output)
     }
     pending.removeFirst(start)
-    if isLast, !pending.isEmpty || high != nil { throw Failure(reason: "the text ends within a character") }
+    if isLast, !pending.isEmpty || high != nil { throw Failure(reason: "it ends in the middle of a character") }
   }
 
   private mutating func append(_ unit: UInt32, to output: inout [UInt8]) throws(Failure) {
     var value = unit
     if let first = high {
-      guard 0xdc00...0xdfff ~= unit else { throw Failure(reason: "unpaired surrogate") }
+      guard 0xdc00...0xdfff ~= unit else { throw Failure(reason: "it contains an unpaired UTF-16 surrogate") }
       value = 0x10000 + (first - 0xd800) << 10 + (unit - 0xdc00)
       high = nil
     } else if 0xd800...0xdbff ~= unit {
@@ -81,7 +81,7 @@ public struct TextDecoder {
       return
     }
     guard let scalar = Unicode.Scalar(value) else {
-      throw Failure(reason: "there is no character \(String(value, radix: 16))")
+      throw Failure(reason: "it contains the invalid code point 0x\(String(value, radix: 16))")
     }
     output.append(contentsOf: UTF8.encode(scalar).unsafelyUnwrapped)
   }

@@ -19,6 +19,6 @@ public enum WindowsText {
       let line = try? reader.next(), unmarked(line).starts(with: "#!".utf8)
     else { return nil }
     let flaw = line.last == 0x0d ? "Windows line ends" : line.first != UInt8(ascii: "#") ? "a byte order mark" : nil
-    return flaw.map { "\(path) has \($0), with which a script cannot start; `dos2unix \(path)` converts it" }
+    return flaw.map { "the script \(path) cannot start, because it has \($0); `dos2unix \(path)` converts it" }
   }
 }

@@ -5,6 +5,6 @@ package enum BackupFolder {
   /// Refuses `HOST:PATH` and URLs, which would become local folders of that name.
   @Sendable package static func parse(_ text: String) throws -> String {
     guard text.isEmpty || text.prefix(while: { $0 != "/" }).contains(":") else { return text }
-    throw ValidationError("give a folder of this machine; rsync or rclone can copy it elsewhere")
+    throw ValidationError("expected a folder on this machine; use rsync or rclone to copy the backup elsewhere")
   }
 }

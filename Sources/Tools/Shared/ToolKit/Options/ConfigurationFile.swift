@@ -25,7 +25,7 @@ struct ConfigurationFile {
         let near = Spelling.nearest(to: parts[0].lowercased(), in: known).map { "did you mean \($0)? " } ?? ""
         throw ToolError(
           .usage, "\(place): unknown setting \(parts[0])",
-          hint: near + "there are: \(known.joined(separator: ", "))")
+          hint: near + "the settings are: \(known.joined(separator: ", "))")
       }
       let value = Self.home(in: try Self.unquoted(parts[1], place))
       values[name] = value.isEmpty ? nil : value

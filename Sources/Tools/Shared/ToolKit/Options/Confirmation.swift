@@ -24,7 +24,7 @@ package struct Confirmation: ParsableArguments {
     var reader = RecordReader(descriptor: 0, name: "the terminal", framing: .lines)
     guard let line = try reader.next() else {
       Messages.line("")
-      throw ToolError(.refused, "no answer, so nothing was deleted", hint: "--yes does it without asking")
+      throw ToolError(.refused, "no answer, so nothing was deleted", hint: "pass --yes to skip the question")
     }
     let answer = String(decoding: line, as: UTF8.self).lowercased().filter { !$0.isWhitespace }
     guard answer == "y" || answer == "yes" else { throw ToolError(.refused, "nothing was deleted") }

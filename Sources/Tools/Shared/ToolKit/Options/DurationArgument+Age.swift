@@ -8,7 +8,9 @@ extension DurationArgument {
       throw ValidationError("give a number and a unit, such as 30d, up to 100 years; \(units)")
     }
     guard text.last == "m" else { return age }
-    throw ValidationError("m could be months: write \(age.milliseconds * 30 / 60_000)d or \(text)in; \(units)")
+    throw ValidationError(
+      "the unit m is ambiguous: write \(age.milliseconds * 30 / 60_000)d "
+        + "for months, or \(text)in for minutes; \(units)")
   }
 
   /// The warning for an option that takes an age, and that accepts the words which ``age(_:)`` refuses.
@@ -17,9 +19,10 @@ extension DurationArgument {
   package func doubt(asAgeOf option: String) -> String? {
     guard let argument, milliseconds > 0 else { return nil }
     if argument.last == "m" {
-      return "\(option) \(argument) counts minutes, not months: write \(argument)in or \(milliseconds * 30 / 60_000)d"
+      return "\(option) \(argument) means minutes, not months: write \(argument)in for "
+        + "minutes, or \(milliseconds * 30 / 60_000)d for months"
     }
     guard argument.last?.isLetter == false else { return nil }
-    return "\(option) \(argument) has no unit, so it counts seconds: write \(argument)s, or \(argument)d for days"
+    return "\(option) \(argument) has no unit, so it means seconds: write \(argument)s, or \(argument)d for days"
   }
 }

@@ -82,8 +82,8 @@ struct MessageOptions: Equatable {
       --errors <form>         Write messages as text or json, one object per line.
                               (default: text)
       --color <when>          Use colours: auto, always or never. (default: auto)
-      --full                  Show everything at a terminal, as a pipe gets it.
-      --brief                 Give a pipe the short form that a terminal shows.
+      --full                  Print the full output, even at a terminal.
+      --brief                 Print a terminal's short output, even into a pipe.
       -q, --quiet             Write no messages except errors.
     """
 }

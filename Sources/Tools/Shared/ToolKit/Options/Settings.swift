@@ -68,7 +68,7 @@ public struct Settings: Sendable {
 
   public func noTime(_ text: String) -> ToolError {
     ToolError(
-      .usage, "\(place(of: .timeout)): not a time: \(text)",
+      .usage, "\(place(of: .timeout)): invalid duration: \(text)",
       hint: "give a duration as a number followed by ms, s, m or h")
   }
 

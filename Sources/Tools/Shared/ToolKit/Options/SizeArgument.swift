@@ -34,7 +34,7 @@ public struct SizeArgument: ExpressibleByArgument, Hashable, Sendable {
   /// The warning for an option that limits the space for files, if its number seems to lack a unit; otherwise nil.
   package func doubt(asSpaceOf option: String) -> String? {
     guard 1..<1000 ~= bytes else { return nil }
-    return "\(option) \(bytes) counts bytes: write \(bytes)G for gigabytes"
+    return "\(option) \(bytes) has no unit, so it means bytes: write \(bytes)G for gigabytes"
   }
 }
 

@@ -20,7 +20,8 @@ public struct StoreLocation: ParsableArguments {
   @Option(
     name: .customLong("sync"),
     help: ArgumentHelp(
-      "When a commit counts as done: full (on disk) or normal (default: $HYPERTOOLS_SYNC, else full).",
+      "Whether a commit waits until it is on disk: full waits, normal "
+        + "does not (default: $HYPERTOOLS_SYNC, else full).",
       valueName: "how"))
   package var sync: Sync?
 
@@ -38,14 +39,14 @@ public struct StoreLocation: ParsableArguments {
     if let sync { return (path, sync) }
     guard let text = settings.value(.sync) else { return (path, .full) }
     guard let value = Sync(rawValue: text.lowercased()) else {
-      throw ToolError(.usage, "\(settings.place(of: .sync)): sync is full or normal, found \(text)")
+      throw ToolError(.usage, "\(settings.place(of: .sync)): sync must be full or normal, not \(text)")
     }
     return (path, value)
   }
 
   private static func checked(_ path: String?) throws(ToolError) -> String {
     guard let path, !path.isEmpty else {
-      throw ToolError(.usage, "no store is named", hint: "use --store DIR or set \(Settings.Name.store.variable)")
+      throw ToolError(.usage, "no store was specified", hint: "use --store DIR or set \(Settings.Name.store.variable)")
     }
     return path
   }
@@ -59,7 +60,7 @@ public struct StoreLocation: ParsableArguments {
 extension ToolError {
   /// What to say before offering a new store: the user may only be in another folder than last time.
   package static func hint(forEarlierStore path: String) -> String {
-    "if you made it earlier, " + (path.hasPrefix("/") ? "" : "go back to that folder, or ")
+    "if you created the store earlier, " + (path.hasPrefix("/") ? "" : "go back to the folder where you did that, or ")
       + "name it with --store or HYPERTOOLS_STORE"
   }
 }

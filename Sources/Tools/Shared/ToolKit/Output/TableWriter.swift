@@ -33,7 +33,7 @@ struct TableWriter {
     let titles = zip(columns, widths).filter { $1 == nil }.map(\.0.title)
     guard !titles.isEmpty else { return }
     try output.flush()
-    Messages.note("no room for \(titles.joined(separator: ", ")); --full shows everything")
+    Messages.note("columns left out for lack of room: \(titles.joined(separator: ", ")); --full shows everything")
   }
 
   /// Writes each row as a paragraph, with a line for each field.

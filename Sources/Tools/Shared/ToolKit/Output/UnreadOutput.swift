@@ -19,7 +19,7 @@ struct UnreadOutput {
   mutating func write(_ text: String) {
     var lines = text
     if lostCount > 0 {
-      let note = "messages were dropped: nothing read them"
+      let note = "messages were dropped, because nothing was reading this output"
       lines =
         text.hasPrefix("{")
         ? "{\"event\":\"left-out\",\"count\":\(lostCount)}\n" + text

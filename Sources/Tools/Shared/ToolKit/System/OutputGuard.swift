@@ -94,9 +94,10 @@ public enum OutputGuard {
 
   private static func onlyCopyError(_ name: String) -> ToolError {
     ToolError(
-      .refused, "\(name) was imported in place, and may be the only copy of a file of a drive",
+      .refused, "\(name) was imported into a drive with --in-place, and may be the only copy of that drive's file",
       hints: [
-        "\(here: "hc-drive import FOLDER DRIVE") without --in-place gives the store a copy; or write somewhere else",
+        "write to another path, or first copy the file into the store with "
+          + "\(here: "hc-drive import FOLDER DRIVE") without --in-place",
         "\(here: "hc-drive free DRIVE") deletes files that only earlier versions use",
       ])
   }
@@ -104,12 +105,14 @@ public enum OutputGuard {
   private static func inputError(_ name: String) -> ToolError {
     ToolError(
       .refused, "\(name) is also an input of this command",
-      hint: "write to another file, then `mv` it there")
+      hint: "write to another file, then replace the input with `mv`")
   }
 
   private static func storeError(_ name: String, _ store: String?) -> ToolError {
     ToolError(
-      .refused, "\(name) is a file of \(store.map { "the store \($0)" } ?? "a store"), which nothing else may write",
-      hint: "write to another file, then `mv` it there if you really mean that")
+      .refused,
+      "refusing to write to \(name), because it is an internal file of "
+        + "\(store.map { "the store \($0)" } ?? "a store")",
+      hint: "write to another file; if you really want to replace the store's file, use `mv` afterwards")
   }
 }

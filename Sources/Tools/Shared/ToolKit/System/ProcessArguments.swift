@@ -22,7 +22,7 @@ package enum ProcessArguments {
     guard all.contains(where: { $0.unicodeScalars.contains("\u{fffd}") }) else { return }
     for text in misread(in: ProcessFiles.content(of: "/proc/self/cmdline")) {
       Messages.warning("an argument is not UTF-8, and is read as \(text)")
-      Messages.hint("if it names a file, rename it or read it from standard input")
+      Messages.hint("if the argument names a file, rename the file or pass it on standard input")
     }
   }
 

@@ -38,8 +38,8 @@ public struct DHTOptions: ParsableArguments {
     guard let text = settings.value(.dht) else { return .nobody }
     guard let choice = DHTChoice(argument: text) else {
       throw ToolError(
-        .usage, "\(settings.place(of: .dht)): not a DHT: \(text)",
-        hint: "a DHT is none, public, or the HOST:PORT of its nodes, separated by commas")
+        .usage, "\(settings.place(of: .dht)): invalid value for the DHT: \(text)",
+        hint: "give none, public, or the HOST:PORT of DHT nodes, separated by commas")
     }
     return choice
   }
@@ -47,7 +47,7 @@ public struct DHTOptions: ParsableArguments {
 
 extension ToolError {
   /// No DHT is chosen, and something needs one.
-  public static func noDHT(_ message: String = "no DHT is chosen") -> ToolError {
+  public static func noDHT(_ message: String = "no DHT is configured") -> ToolError {
     let variable = Settings.Name.dht.variable
     return ToolError(
       .usage, message,
@@ -56,6 +56,6 @@ extension ToolError {
 
   /// A server is named by its key alone, but no DHT is chosen.
   public static func noDHT(_ server: ServerArgument) -> ToolError {
-    noDHT("\(server) has no address, and no DHT is chosen in which it could be found")
+    noDHT("the server \(server) was given without an address, and no DHT is configured in which to look it up")
   }
 }

@@ -7,7 +7,7 @@ package struct DHTPortOptions: ParsableArguments {
   @Option(
     name: .customLong("dht-port"),
     help: ArgumentHelp(
-      "The UDP port at which peers from the DHT arrive (default: the first free one from 49737 on).", valueName: "port")
+      "The UDP port for connections through the DHT (default: the first free port from 49737 on).", valueName: "port")
   )
   package var port: UInt16?
 

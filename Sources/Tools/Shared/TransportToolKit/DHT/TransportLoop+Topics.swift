@@ -27,7 +27,7 @@ extension TransportLoop {
         guard persists, now - start < timeoutMilliseconds else {
           throw ToolError(.temporary, "\(failure)", hint: failure.nextStep)
         }
-        line.remark = .stalled("searches again: \(failure)")
+        line.remark = .stalled("searching again: \(failure)")
         line.advance(by: 0)
         usleep(100_000)
       }
@@ -40,6 +40,7 @@ extension ToolError {
   package static func notAnnounced(_ log: Fixed32, option: String) -> ToolError {
     ToolError(
       .temporary, "no peer announces the log \(KeyIdentifier.encode(log)) in the DHT",
-      hint: "the nodes of a registry announce its key and that of its view; \(option) KEY names a node")
+      hint: "the nodes of a registry announce its base key and its view key; to "
+        + "connect to a node directly, pass \(option) KEY")
   }
 }
