@@ -9,7 +9,7 @@ package enum TimeScale {
 
   /// Why the factor would be taken for something else than it says.
   package static var flaw: String? {
-    (0.01...100).contains(factor) ? nil : "\(variable): not a number from 0.01 to 100: \(text)"
+    (0.01...100).contains(factor) ? nil : "\(variable) must be a number from 0.01 to 100, not \(text)"
   }
 
   package static func scaled<Time: BinaryInteger>(_ milliseconds: Time) -> Time {

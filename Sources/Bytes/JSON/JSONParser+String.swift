@@ -30,7 +30,7 @@ extension JSONParser {
   private func utf8(_ bytes: ArraySlice<UInt8>) throws(JSONError) -> String {
     // `String(validating:)` looks up generic metadata at each call, which costs more than a short name.
     if bytes.allSatisfy({ $0 < 0x80 }) { return bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) } }
-    guard let text = String(validating: bytes, as: UTF8.self) else { throw failure("string is not UTF-8") }
+    guard let text = String(validating: bytes, as: UTF8.self) else { throw failure("a string is not valid UTF-8") }
     return text
   }
 
@@ -56,7 +56,7 @@ extension JSONParser {
       buffer.append(contentsOf: UTF8.encode(scalar).unsafelyUnwrapped)
     default:
       position -= 1
-      throw failure("unknown escape")
+      throw failure("invalid escape sequence in a string")
     }
   }
 

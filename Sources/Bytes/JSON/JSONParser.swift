@@ -50,7 +50,7 @@ struct JSONParser {
   mutating func document() throws(JSONError) -> JSON {
     let value = try value()
     skipSpace()
-    guard position == bytes.count else { throw failure("text after the value") }
+    guard position == bytes.count else { throw failure("unexpected text after the value") }
     return value
   }
 
@@ -75,8 +75,10 @@ struct JSONParser {
 
   mutating func literal(_ text: StaticString, _ value: JSON) throws(JSONError) -> JSON {
     let end = position + text.utf8CodeUnitCount
-    guard end <= bytes.count else { throw failure("unknown word") }
-    for i in 0..<text.utf8CodeUnitCount where bytes[position + i] != text.utf8Start[i] { throw failure("unknown word") }
+    guard end <= bytes.count else { throw failure("expected true, false or null") }
+    for i in 0..<text.utf8CodeUnitCount where bytes[position + i] != text.utf8Start[i] {
+      throw failure("expected true, false or null")
+    }
     position = end
     return value
   }
@@ -99,7 +101,7 @@ struct JSONParser {
       if take(UInt8(ascii: "]")) { return items }
       guard take(UInt8(ascii: ",")) else { throw failure("expected , or ]") }
       skipSpace()
-      if current == UInt8(ascii: "]") { throw failure("nothing follows a comma") }
+      if current == UInt8(ascii: "]") { throw failure("trailing comma") }
     }
   }
 
@@ -112,7 +114,7 @@ struct JSONParser {
       skipSpace()
       guard current == UInt8(ascii: "\"") else {
         throw failure(
-          current == UInt8(ascii: "}") ? "nothing follows a comma" : "expected a member name in quotation marks")
+          current == UInt8(ascii: "}") ? "trailing comma" : "expected a field name in double quotes")
       }
       let key = try string()
       skipSpace()

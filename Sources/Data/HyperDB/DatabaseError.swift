@@ -61,7 +61,7 @@ extension DatabaseError: CustomStringConvertible {
     case .invalidKeyType(let type): "Type cannot be part of a key: \(type)"
     case .namespaceExists(let name): "Namespace already exists: \(name)"
     case .prefixWithoutIdentifier: "If a type overrides a prefix, it must also specifiy an ID"
-    case .mapMissing(let name): "Map is not given: \(name)"
+    case .mapMissing(let name): "No map function was provided for \(name)"
     case .triggerUnsupported(let name): "Triggers are not supported: \(name)"
     case .unknownCollection(let name): "Unknown collection: \(name)"
     case .unknownIndexOrCollection(let name): "Unknown index or collection: \(name)"
@@ -71,7 +71,7 @@ extension DatabaseError: CustomStringConvertible {
     case .invalidKey(let reason): "Invalid key: \(reason)"
     case .readOnly: "Instance is not writable, refusing to commit"
     case .changed: "Database has changed, refusing to commit"
-    case .truncated: "Database was truncated, update before reading on"
+    case .truncated: "Database was truncated; update it before reading further"
     case .closed: "Hyperdb is closed"
     case .transactionNeedsMainInstance: "Can only make transactions on main instance"
     }

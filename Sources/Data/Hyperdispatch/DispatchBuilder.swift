@@ -76,7 +76,8 @@ public struct DispatchBuilder {
     }
     if let other = owners[next].map({ definition.operations[$0] }) {
       throw DispatchError(
-        "ID \(next) of \(name) belongs to \(other.name): describe the existing operations first, in their order")
+        "Cannot give \(name) the ID \(next), which belongs to \(other.name): declare "
+          + "the existing operations first, in their original order")
     }
     definition.version = previousVersion + 1
     indexes[name] = definition.operations.count

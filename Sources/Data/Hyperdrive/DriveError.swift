@@ -30,19 +30,20 @@ extension DriveError: CustomStringConvertible {
   /// The error as one line of text for people.
   public var description: String {
     switch self {
-    case .aboveRoot(let name): "\(name) leads out of the drive"
+    case .aboveRoot(let name): "the path \(name) points outside the drive"
     case .notAFile: "/ is a folder, not a file"
-    case .tooManyLinks(let path): "the link \(path) leads to too many others, or to itself"
-    case .damagedEntry(let path, let reason): "the entry \(path) of the drive is damaged: \(reason)"
-    case .damagedBlockMap(let reason): "the list of a file's pieces is damaged: \(reason)"
-    case .noContentKey: "the drive does not say which log holds its contents"
+    case .tooManyLinks(let path): "the symbolic link \(path) forms a loop, or a chain of too many links"
+    case .damagedEntry(let path, let reason): "the file \(path) in the drive is damaged: \(reason)"
+    case .damagedBlockMap(let reason): "the list of a file's blocks is damaged: \(reason)"
+    case .noContentKey: "the drive does not record which log holds the contents of its files"
     case .notWritable: "the drive cannot be written here: this store does not have its key pair"
-    case .contentsChanged: "another program wrote to the drive at the same time"
-    case .notAVersion(let length): "\(length) is not a version: it lies within changes that were made together"
-    case .nothingKnown: "no peer has sent anything of the drive yet"
-    case .contentMissing(let path): "blocks of \(path) are not stored here"
+    case .contentsChanged: "another process wrote to the drive at the same time"
+    case .notAVersion(let length):
+      "\(length) is not a version of the drive, because it falls in the middle of a batch of changes"
+    case .nothingKnown: "no peer has sent any data of the drive yet"
+    case .contentMissing(let path): "some blocks of the file \(path) are not in this store"
     case .notATruncation(let version, let current):
-      "the drive has version \(current), so it cannot be cut to \(version)"
+      "cannot truncate the drive to version \(version), because it is only at version \(current)"
     }
   }
 }

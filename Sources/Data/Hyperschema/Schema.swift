@@ -69,7 +69,8 @@ public final class Schema: Sendable {
         options.maps[name] = { value in
           if !isTold.exchange(true, ordering: .relaxed) {
             warn(
-              "values of an older version are shown as they were written: the application converts them with \(name)")
+              "values of an older schema version are shown as they were written, because only "
+                + "the application has the function \(name) that converts them")
           }
           return value
         }
@@ -195,7 +196,8 @@ extension Schema {
   package func refusal(of name: String) -> SchemaError? {
     guard let framed = framedTypes[name] else { return nil }
     let subject = framed.isExactly(name) ? name : "\(name) contains \(framed), which"
-    return SchemaError("\(subject) is a framed versioned type of hyperschema 1.25, and these are not supported")
+    return SchemaError(
+      "\(subject) is a framed versioned type (from hyperschema 1.25), and hypertools does not support such types")
   }
 }
 

@@ -19,7 +19,9 @@ package enum DateText {
       guard !rest.isEmpty, text.first?.isNumber == true, text.split(whereSeparator: "/.-".contains).count == 3 else {
         throw wrong
       }
-      throw FormError("\(text.prefix(100)) may begin with the day or the month: write the year first, like 2012-01-31")
+      throw FormError(
+        "the date \(text.prefix(100)) is ambiguous, as it may begin with the day "
+          + "or the month: write the year first, like 2012-01-31")
     }
     guard let mark = take("-/"), let month = digits(1...2, in: 1...12), take("-/") == mark,
       let date = digits(1...2, in: 1...days(year, month + 1) - days(year, month))

@@ -143,7 +143,7 @@ package struct SchemaTypes: Sendable {
 
   private func value(_ json: JSON, of field: FieldDefinition, _ isStrict: Bool) throws(FormError) -> Value {
     if let constant = field.constant {
-      guard json == constant else { throw FormError("it is always \(constant), found \(json)") }
+      guard json == constant else { throw FormError("expected the constant \(constant), found \(json)") }
       return Value(constant)
     }
     if field.array == true { return try array(json, field.type, isStrict) }
@@ -155,7 +155,7 @@ package struct SchemaTypes: Sendable {
     if isStrict, let name = object.keys.first(where: { name in !structure.fields.contains { $0.name.isExactly(name) } })
     {
       let known = structure.fields.map(\.name).joined(separator: ", ")
-      throw FormError("there is no field \(name); there are: \(known)")
+      throw FormError("there is no field \(name); the fields are: \(known)")
     }
     var members: [(String, Value)] = []
     for field in structure.fields {
@@ -237,7 +237,7 @@ package struct SchemaTypes: Sendable {
     case .json where isText(ofJSON: type): return .string(json.text())
     case .json, .rawJSON, .ndjson, .any:
       if isStored, let number = json.firstInexactNumber {
-        throw FormError("the number \(number) would be rounded; write it as text")
+        throw FormError("the number \(number) cannot be stored without rounding; write it as a string instead")
       }
       return Value(json)
     default:
@@ -248,7 +248,7 @@ package struct SchemaTypes: Sendable {
       if json.exactNumber != nil, json.double?.isFinite != true { throw FormError("the number is too large") }
       if primitive == .int || primitive == .uint || primitive == .float64 { return Value(json) }
       if isStored, let number = (json.array ?? [json]).first(where: { !Self.fits($0, type) }) {
-        throw FormError("\(number) does not fit into \(type)")
+        throw FormError("the number \(number) does not fit into the type \(type)")
       }
       return Value(json)
     }

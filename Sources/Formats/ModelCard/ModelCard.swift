@@ -28,7 +28,9 @@ package enum ModelCard {
     } else {
       writer.write(code: text)
     }
-    if text.count < whole.count { writer.write(note: "The rest is not shown: README.md has all of it.") }
+    if text.count < whole.count {
+      writer.write(note: "The rest of this model card is not shown. Open README.md for the full text.")
+    }
     return String(decoding: writer.html.bytes, as: UTF8.self)
   }
 

@@ -59,8 +59,8 @@ struct SchemaObject: Hashable {
     guard let name = names.first else { return }
     throw .system(
       path: database.path, operation: "write to",
-      detail: "the index \(name) does not belong to a store, and could remove blocks; "
-        + "`DROP INDEX \(quoted(name))` in sqlite3 removes it")
+      detail: "the database has an index \(name) that hypertools did not create, and that could cause "
+        + "blocks to be deleted; remove it with `DROP INDEX \(quoted(name))` in sqlite3")
   }
 
   func isMeant(by difference: SchemaDifference) -> Bool { difference.type == type && difference.name == name }

@@ -69,28 +69,31 @@ extension StoreError: CustomStringConvertible {
 
   private var texts: (problem: String, remedy: String?) {
     switch self {
-    case .missing(let path): ("no store at \(path)", "create one first, or check the path")
+    case .missing(let path): ("no store at \(path)", "create the store first, or check the path")
     case .newerSchema(let path, let found, let supported):
       (
-        "\(path) has schema version \(found), this program reads up to \(supported)",
-        "use a newer version of the program"
+        "\(path) has schema version \(found), but this version of hypertools reads only versions up to \(supported)",
+        "upgrade hypertools"
       )
     case .corrupt(let path, let detail):
       ("\(path) is damaged (\(detail))", "restore a backup, or fetch the logs again from other peers")
     case .diskFull(let path):
-      ("no space left for \(path)", "nothing was written, free some space and try again")
+      ("no space left for \(path)", "nothing was written, so free some space and try again")
     case .readOnly(let path, let detail):
       ("\(path) cannot be written (\(detail))", "check the permissions of the directory and its files")
     case .busy(let path, let timeout):
       ("\(path) was locked by another process for \(timeout) ms", "try again, or look for a stuck process")
     case .system(let path, let operation, let detail): ("cannot \(operation) \(path): \(detail)", nil)
     case .otherPrimaryKey(let path):
-      ("\(path) belongs to another primary key", "open it without one, or choose another directory")
+      (
+        "\(path) was created with a different primary key",
+        "open the store without giving a primary key, or choose another directory"
+      )
     case .secretsMissing(let path):
       ("\(path) is missing", "restore the secrets of this store; its own logs cannot be written without them")
-    case .unknownCore(let discoveryKey): ("no core is stored under the discovery key \(discoveryKey)", nil)
+    case .unknownCore(let discoveryKey): ("no log is stored under the discovery key \(discoveryKey)", nil)
     case .closed: ("the store is closing", "nothing was written")
-    case .noSelector: ("a core needs a name, key, discovery key, manifest or key pair to be found", nil)
+    case .noSelector: ("opening a log requires its name, key, discovery key, manifest or key pair", nil)
     }
   }
 }

@@ -24,7 +24,7 @@ extension SchemaDifference: CustomStringConvertible {
   /// A one-line message.
   public var description: String {
     switch kind {
-    case .foreign: "the \(type) \(name) does not belong to a store"
+    case .foreign: "the \(type) \(name) was not created by hypertools"
     case .changed: "the \(type) \(name) was changed"
     case .missing: "the \(type) \(name) is missing"
     }

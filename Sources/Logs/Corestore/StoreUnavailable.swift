@@ -10,12 +10,12 @@ public struct StoreUnavailable: Error, Sendable, Equatable {
   static func moved(_ path: String) -> StoreUnavailable {
     StoreUnavailable(
       path: path, reason: "is not the file that was opened: it was moved, replaced or removed",
-      remedy: "put it back, or restart all programs that use the store")
+      remedy: "put the original file back, or restart all processes that use the store")
   }
 
   /// Another process wrote to the file while this one read it without the permission to lock it.
   static func changed(_ path: String) -> StoreUnavailable {
-    StoreUnavailable(path: path, reason: "was written while it was read", remedy: "try again")
+    StoreUnavailable(path: path, reason: "was changed by another process while it was being read", remedy: "try again")
   }
 
   /// The category of a ``StoreError`` for which trying again may help.

@@ -31,14 +31,15 @@ extension ProtomuxError: CustomStringConvertible {
     switch self {
     case .decoding(let error): "malformed frame: \(error)"
     case .invalidOpen(let identifier, let count): "Invalid open message: id \(identifier) with \(count) ids known"
-    case .invalidReject(let identifier): "Invalid reject message: id \(identifier) waits for no answer"
+    case .invalidReject(let identifier): "Invalid reject message: channel id \(identifier) is not waiting for an answer"
     case .nestedBatch: "malformed frame: a batch inside a batch"
     case .tooManyChannels(let limit): "the other side opened more than \(limit) channels"
     case .tooManyWaitingBytes(let limit): "the other side sent more than \(limit) bytes on channels that are not open"
     case .tooManyMessages(let limit): "the other side sent more than \(limit) messages in one frame"
     case .duplicateChannel(let key): "duplicate channel: \(key.protocolName) is open already"
     case .channelClosed: "the channel is closed"
-    case .messageTooLong(let limit, let found): "message of \(found) bytes, at most \(limit) can be sent"
+    case .messageTooLong(let limit, let found):
+      "cannot send a message of \(found) bytes, because the limit is \(limit) bytes"
     case .violation(let reason): reason
     }
   }

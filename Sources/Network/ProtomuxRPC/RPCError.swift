@@ -85,7 +85,8 @@ public struct RPCError: Error, Hashable, Sendable {
   /// The error of calls on a channel that this side destroyed.
   public static let destroyed = RPCError(.channelDestroyed, "channel destroyed")
   /// The error of calls on a channel that the peer has refused to open. It has not carried them out.
-  package static let rejected = RPCError(.channelClosed, "the server rejected the RPC channel, and took no call")
+  package static let rejected = RPCError(
+    .channelClosed, "the server rejected the RPC channel, so no call was carried out")
   /// The error of a call whose task was cancelled.
   package static let cancelled = RPCError(.channelDestroyed, "the task was cancelled")
 }

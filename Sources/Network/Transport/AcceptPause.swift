@@ -24,7 +24,8 @@ final class AcceptPause: ChannelInboundHandler {
     let now = milliseconds()
     if lastShortage.map({ now - $0 > Self.shortageMilliseconds }) ?? true {
       logger.error(
-        "new connections must wait: \(OpenFiles.reason(error.errnoCode))", metadata: ["hint": "\(OpenFiles.hint)"])
+        "cannot accept new connections for now: \(OpenFiles.reason(error.errnoCode))",
+        metadata: ["hint": "\(OpenFiles.hint)"])
     }
     lastShortage = now
     let channel = context.channel

@@ -136,7 +136,7 @@ extension Listener {
       {
         return true
       }
-      if isListening { logger.notice("connection refused: too many", metadata: ["remote": "\(remote)"]) }
+      if isListening { logger.notice("connection refused: too many connections", metadata: ["remote": "\(remote)"]) }
       return false
     }
 

@@ -2,7 +2,8 @@ internal import Glibc
 
 /// The limit on the files, sockets included, that this process may have open at a time.
 package enum OpenFiles {
-  package static let hint = "`ulimit -n 1024` allows more, or LimitNOFILE=1024 in the systemd unit"
+  package static let hint =
+    "raise the limit on open files with `ulimit -n 1024`, or with LimitNOFILE=1024 in the systemd unit"
 
   /// Checks that `count` more files can be opened.
   ///
@@ -22,6 +23,6 @@ package enum OpenFiles {
     let text = TransportError.text(of: code)
     var limit = rlimit()
     guard code == EMFILE, getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return text }
-    return "\(text); this process may open \(limit.rlim_cur)"
+    return "\(text); the limit for this process is \(limit.rlim_cur)"
   }
 }

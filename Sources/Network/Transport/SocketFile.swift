@@ -103,10 +103,10 @@ extension SocketFile.Failure: CustomStringConvertible {
   package var description: String {
     switch self {
     case .tooLong: "the path is too long for a socket"
-    case .inUse: "another server listens there"
+    case .inUse: "another server is already listening on this socket"
     case .unclear(let code):
-      "the socket exists, and it is unknown whether a server listens on it (\(TransportError.text(of: code))); "
-        + "if none does, remove the file"
+      "the socket file exists, but it is unclear whether a server listens on it "
+        + "(\(TransportError.text(of: code))); if no server does, remove the file"
     case .system(let code): TransportError.text(of: code)
     }
   }

@@ -80,20 +80,20 @@ extension TransportError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .connectFailed(.dht, let reason): reason
-    case .connectTimeout(.dht, let time): "the server was not found by its key within \(time) ms"
+    case .connectTimeout(.dht, let time): "the DHT lookup of the server timed out after \(time) ms"
     case .connectFailed(let address, let reason): "cannot connect to \(address): \(reason)"
     case .connectTimeout(let address, let time): "cannot connect to \(address): no answer within \(time) ms"
     case .listenFailed(let address, let reason): "cannot listen on \(address): \(reason)"
-    case .handshakeTimeout(let time): "handshake not finished within \(time) ms"
-    case .idleTimeout(let time): "nothing received for \(time) ms"
+    case .handshakeTimeout(let time): "the handshake timed out after \(time) ms"
+    case .idleTimeout(let time): "the connection timed out: nothing was received for \(time) ms"
     case .secureStream(let error): error.description
     case .muxer(let error): error.description
     case .closedByPeer: "the other side closed the connection"
     case .closed: "the connection was closed"
-    case .notAdmitted: "the other side's key is not admitted"
-    case .duplicate: "another connection with this peer is kept"
+    case .notAdmitted: "the other side's key is not allowed to connect"
+    case .duplicate: "closed as a duplicate of another connection to the same peer"
     case .tooMuchOutput(let limit): "the other side left more than \(limit) bytes unread"
-    case .tooMuchInput(let limit): "incomplete frames take more than \(limit) bytes"
+    case .tooMuchInput(let limit): "partly received messages exceed the memory limit of \(limit) bytes"
     case .system(let text): text
     }
   }

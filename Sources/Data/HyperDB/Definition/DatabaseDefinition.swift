@@ -84,7 +84,7 @@ extension JSON {
     guard let items = self[name]?.array else { throw .malformed("\(name) is not a list") }
     var texts: [String] = []
     for item in items {
-      guard let text = item.string else { throw .malformed("\(name) has a member that is not a string") }
+      guard let text = item.string else { throw .malformed("\(name) contains an item that is not a string") }
       texts.append(text)
     }
     return texts

@@ -34,7 +34,7 @@ final class CollectionPlan: Sendable {
   @inline(__always)
   func arrange(_ record: Value, isStrict: Bool) throws -> [Value] {
     guard case .object(let object) = record else {
-      throw DatabaseError.invalidQuery("a record of \(name) is an object, not \(record.kind)")
+      throw DatabaseError.invalidQuery("a record of \(name) must be an object, not \(record.kind)")
     }
     var values = self.values(of: object)
     if isStrict, object.layout !== layout, values.count(where: \.isPresent) < object.values.count(where: \.isPresent) {

@@ -36,7 +36,9 @@ struct DatabaseCompiler {
     for entry in definition.entries {
       guard let collection = entry.collection, case .collection(let position)? = names[entry.fullName] else { continue }
       for name in collection.indexes {
-        guard case .index(let index)? = names[name] else { throw .malformed("\(entry.fullName): no index \(name)") }
+        guard case .index(let index)? = names[name] else {
+          throw .malformed("\(entry.fullName) refers to the index \(name), which is not defined")
+        }
         if !isDeprecated[index] { maintained[position].append(indexes[index]) }
       }
     }
@@ -112,7 +114,9 @@ struct DatabaseCompiler {
       }
       return fields
     }
-    guard let list = type["fields"]?.array else { throw .malformed("the type of a map is \(type)") }
+    guard let list = type["fields"]?.array else {
+      throw .malformed("the key type of a mapped index is invalid: \(type)")
+    }
     for (position, item) in list.enumerated() {
       let name = try item.text("name")
       guard let type = FieldResolver.indexType(try item.text("type"), schema.types) else { throw .invalidKeyType(name) }

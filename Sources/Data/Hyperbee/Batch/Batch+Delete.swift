@@ -44,7 +44,7 @@ extension Batch {
       left[left.count - 1].keys.count < right[right.count - 1].keys.count
       ? (right, true) : (left, false)
     let leaf = way[way.count - 1]
-    guard !leaf.keys.isEmpty else { throw broken("a leaf is empty") }
+    guard !leaf.keys.isEmpty else { throw broken("a leaf of the tree is empty") }
     node.keys[index] = isRight ? leaf.keys.removeFirst() : leaf.keys.removeLast()
     if isRight { path[path.count - 1].index = index + 1 }
     for node in way { path.append(Step(node: node, index: isRight ? 0 : max(0, node.children.count - 1))) }
@@ -71,7 +71,7 @@ extension Batch {
       let left = index > 0 ? try child(index - 1, of: parent) : nil
       let right = index + 1 < parent.children.count ? try child(index + 1, of: parent) : nil
       guard left?.isLeaf ?? node.isLeaf == node.isLeaf, right?.isLeaf ?? node.isLeaf == node.isLeaf else {
-        throw broken("its leaves are at different heights")
+        throw broken("the leaves of the tree are at different depths")
       }
       if let left, left.keys.count > Batch.minimumCount {
         borrow(fromLeft: left, to: node, parent, index - 1)
@@ -86,7 +86,7 @@ extension Batch {
       } else if let right {
         merge(node, right, parent, index)
       } else {
-        throw broken("an inner node has one child")
+        throw broken("an inner tree node has only one child")
       }
     }
     if root.keys.isEmpty, !root.isLeaf { return try child(0, of: root) }

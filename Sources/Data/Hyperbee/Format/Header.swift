@@ -67,7 +67,9 @@ public struct Header: Sendable, Hashable {
     } catch {
       throw Hyperbee2.refusal(of: bytes, at: 0, otherwise: "malformed header")
     }
-    guard let found else { throw Hyperbee2.refusal(of: bytes, at: 0, otherwise: "the header names no protocol") }
+    guard let found else {
+      throw Hyperbee2.refusal(of: bytes, at: 0, otherwise: "the header does not specify a protocol")
+    }
     name = found
   }
 }

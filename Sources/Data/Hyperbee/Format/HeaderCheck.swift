@@ -13,7 +13,7 @@ final class HeaderCheck {
       let name = try Header(decoding: log.block(at: 0)).name
       guard name == Header.protocolName else {
         throw BeeError.invalidBlock(
-          sequence: 0, reason: "the log is not a bee, its header names another protocol: \(name)")
+          sequence: 0, reason: "the log is not a Hyperbee, because its header specifies the protocol \(name)")
       }
     } catch LogError.blockNotAvailable where log.length > 1 {}
     epoch = log.epoch

@@ -42,7 +42,7 @@ struct Tree {
   /// - Throws: see ``node(at:)``.
   func load(_ address: NodeAddress) throws -> BTreeNode {
     guard let node = try block(at: address.sequence).level(at: address.offset) else {
-      throw BeeError.invalidBlock(sequence: address.sequence, reason: "it has no level \(address.offset)")
+      throw BeeError.invalidBlock(sequence: address.sequence, reason: "the block has no tree level \(address.offset)")
     }
     guard node.children.isEmpty || (node.children.count == node.keys.count + 1 && node.children.count > 1) else {
       throw BeeError.invalidBlock(
@@ -58,7 +58,7 @@ struct Tree {
         expectedLength: version, foundLength: log.length, expectedEpoch: epoch, foundEpoch: log.epoch)
     }
     guard sequence > 0, sequence < version else {
-      throw BeeError.invalidBlock(sequence: sequence, reason: "it lies outside version \(version)")
+      throw BeeError.invalidBlock(sequence: sequence, reason: "the block is not part of version \(version) of the tree")
     }
     return try Block(decoding: log.block(at: sequence), sequence: sequence)
   }

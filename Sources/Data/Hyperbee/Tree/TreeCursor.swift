@@ -80,7 +80,8 @@ struct TreeCursor {
       case .subtree: try enter()
       case .key(let key):
         guard budget > 0 else {
-          throw BeeError.invalidBlock(sequence: tree.version - 1, reason: "the tree has more entries than blocks")
+          throw BeeError.invalidBlock(
+            sequence: tree.version - 1, reason: "the tree has more key-value pairs than the log has blocks")
         }
         budget -= 1
         skip()

@@ -125,7 +125,7 @@ public struct ContentReader {
       skipped = 0
     }
     if isWhole, UInt64(block.count) > remaining, case .following(let path, _, _) = blocks {
-      throw DriveError.damagedEntry(path, reason: "its blocks have more bytes than it says")
+      throw DriveError.damagedEntry(path, reason: "its blocks contain more bytes than its recorded size")
     }
     if UInt64(block.count) > remaining { block.removeLast(block.count - Int(remaining)) }
     remaining -= UInt64(block.count)
@@ -145,7 +145,7 @@ public struct ContentReader {
     case .following(let path, let next, let end):
       guard next < end else {
         guard remaining == 0 else {
-          throw DriveError.damagedEntry(path, reason: "its blocks have fewer bytes than it says")
+          throw DriveError.damagedEntry(path, reason: "its blocks contain fewer bytes than its recorded size")
         }
         return nil
       }
@@ -156,7 +156,8 @@ public struct ContentReader {
       guard next < pieces.count else { return nil }
       let block = try block(pieces[next].block)
       guard UInt64(block.count) == pieces[next].byteCount else {
-        throw DriveError.damagedBlockMap(reason: "block \(pieces[next].block) has another size than it says")
+        throw DriveError.damagedBlockMap(
+          reason: "block \(pieces[next].block) does not have the size that the list records")
       }
       blocks = .named(pieces, next: next + 1)
       return block

@@ -30,7 +30,7 @@ struct BlockMap: Hashable, Sendable {
 
   func blocks() throws(DriveError) -> [[UInt8]] {
     guard pieces.count <= Self.piecesPerBlock * Self.blockLimit else {
-      throw .damagedBlockMap(reason: "a file can have \(Self.piecesPerBlock * Self.blockLimit) pieces")
+      throw .damagedBlockMap(reason: "a file can have at most \(Self.piecesPerBlock * Self.blockLimit) blocks")
     }
     return stride(from: 0, to: pieces.count, by: Self.piecesPerBlock).map { start in
       let pieces = pieces[start..<min(start + Self.piecesPerBlock, pieces.count)]
@@ -52,7 +52,9 @@ struct BlockMap: Hashable, Sendable {
       let version = try reader.uint()
       let count = try reader.uint()
       guard version == 0, count <= Self.piecesPerBlock else {
-        throw .invalid(version == 0 ? "a block has \(count) pieces" : "version \(version) is not known")
+        throw .invalid(
+          version == 0
+            ? "a part of the list has too many items (\(count))" : "format version \(version) is not supported")
       }
       for _ in 0..<count { pieces.append(Piece(block: try reader.uint(), byteCount: try reader.uint())) }
     } catch {

@@ -74,12 +74,14 @@ extension DriveEntry {
     } catch {
       throw .damagedEntry(path, reason: "\(error)")
     }
-    guard value.object != nil else { throw .damagedEntry(path, reason: "it is not an object") }
+    guard value.object != nil else { throw .damagedEntry(path, reason: "its metadata is not a JSON object") }
     isExecutable = value["executable"]?.bool ?? false
     link = value["linkname"]?.string.flatMap { $0.isEmpty ? nil : $0 }
     metadata = value["metadata"] ?? .null
     guard let blob = value["blob"], !blob.isNull else { return }
-    guard let blob = Blob(blob) else { throw .damagedEntry(path, reason: "its blob has no valid place and length") }
+    guard let blob = Blob(blob) else {
+      throw .damagedEntry(path, reason: "its metadata has no valid offset and length for the contents")
+    }
     self.blob = blob
   }
 }

@@ -95,13 +95,13 @@ extension DrivePath {
   ///
   /// The writer of a drive chooses every byte of its paths, and no other program has to have resolved them.
   public var diskProblem: String? {
-    guard !bytes.isEmpty else { return "it is the root" }
+    guard !bytes.isEmpty else { return "it is the root folder" }
     guard bytes.first == UInt8(ascii: "/") else { return "it does not begin with a slash" }
     for part in parts {
-      if part.isEmpty { return "it has an empty part" }
-      if part.elementsEqual(".".utf8) || part.elementsEqual("..".utf8) { return "it has a part of dots" }
-      if part.contains(0) { return "it has a zero byte" }
-      if part.count > 255 { return "it has a part of more than 255 bytes" }
+      if part.isEmpty { return "it has an empty component" }
+      if part.elementsEqual(".".utf8) || part.elementsEqual("..".utf8) { return "it has . or .. as a component" }
+      if part.contains(0) { return "it contains a NUL byte" }
+      if part.count > 255 { return "it has a component longer than 255 bytes" }
     }
     return nil
   }

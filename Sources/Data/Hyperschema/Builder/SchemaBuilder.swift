@@ -59,7 +59,7 @@ public struct SchemaBuilder {
     let hasConstant = description["fields"]?.array?.contains { $0["constant"] != .none } == true
     guard !hasConstant, description["framed"] != true,
       indexes[fullName].map({ definition.types[$0].hasNewerLayout }) != true
-    else { throw SchemaError("\(fullName): constants and framed versioned types cannot be built") }
+    else { throw SchemaError("\(fullName): the schema builder does not support constants or framed versioned types") }
     let kind: TypeDefinition.Kind
     if let target = description["alias"]?.truthy {
       kind = try alias(target, fullName, previous)

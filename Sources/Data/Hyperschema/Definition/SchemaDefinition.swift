@@ -21,7 +21,7 @@ public struct SchemaDefinition: Sendable, Hashable {
   /// - Throws: ``SchemaError``, which names the invalid member.
   public init(_ json: JSON) throws(SchemaError) {
     guard let version = json["version"]?.integer, let types = json["schema"]?.array else {
-      throw .malformed("it has no version and list of types")
+      throw .malformed("it must have a version and a list of types")
     }
     guard (0...Int64(Int32.max)).contains(version) else { throw .malformed("version \(version) is out of range") }
     self.init(version: Int(version), namespaces: json["namespaces"])

@@ -111,7 +111,8 @@ extension FieldDefinition {
     guard value.isNull || value.bool != nil || value.integer != nil || value.string != nil,
       ![required, array, record, inline].contains(true)
     else {
-      throw SchemaError("the constant \(name) must be one optional boolean, integer, text or null")
+      throw SchemaError(
+        "the constant \(name) must be an optional field with a single boolean, integer, text or null as its value")
     }
     constant = .some(value)
   }

@@ -8,7 +8,7 @@ extension SchemaCompiler {
   ) throws(SchemaError) -> StructPlan {
     guard let index = structIndexes[name] else { throw .malformed("\(name) is not a struct") }
     if let plan = structs[index] { return plan }
-    guard !visiting.contains(name) else { throw .malformed("\(name) contains itself inline") }
+    guard !visiting.contains(name) else { throw .malformed("\(name) contains itself as an inline field") }
     guard visiting.count < maximumNesting else {
       throw .malformed("\(name): inline structs are nested too deeply")
     }
@@ -18,7 +18,7 @@ extension SchemaCompiler {
       fields.append(try plan(field, of: name, &bits, visiting: visiting.union([ExactText(name)])))
     }
     // JavaScript numbers hold integers of at most 53 bits.
-    guard bits <= 53 else { throw SchemaError("Struct \(name): \(bits) flags are more than 53") }
+    guard bits <= 53 else { throw SchemaError("Struct \(name) needs \(bits) flag bits, but the limit is 53") }
     let first = structure.fields.firstIndex(where: \.hasFlag)
     let always = first.map { i in
       structure.fields[..<i].allSatisfy { $0.constant != .none || $0.version == structure.fields[i].version }
@@ -55,7 +55,7 @@ extension SchemaCompiler {
     var index = try node(named: field.type, visiting: [], context: field.name)
     if field.isNullable {
       guard case .primitive(let primitive) = nodes[index], !isArray, !required else {
-        throw SchemaError("Struct \(name): \(field.name) cannot be \(field.typeText)")
+        throw SchemaError("Struct \(name): the field \(field.name) cannot have the type \(field.typeText)")
       }
       return FieldPlan(
         node: .nullable(primitive), presence: .always, isRequired: true, isInline: false, version: field.version,

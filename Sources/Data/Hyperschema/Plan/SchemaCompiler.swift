@@ -51,7 +51,7 @@ struct SchemaCompiler {
   /// Gives a struct its index. A changed struct keeps the one it has.
   private mutating func place(_ type: TypeDefinition, _ structure: StructDefinition) throws(SchemaError) {
     guard Set(exactly: structure.fields.map(\.name)).count == structure.fields.count else {
-      throw .malformed("\(type.fullName) has two fields with one name")
+      throw .malformed("\(type.fullName) has two fields with the same name")
     }
     if let index = structIndexes[type.fullName] {
       structs[index] = nil
@@ -94,7 +94,9 @@ struct SchemaCompiler {
     guard depth < maximumNesting else { throw .malformed("\(name): types are nested too deeply") }
     depth += 1
     defer { depth -= 1 }
-    if bitWidth(ofType: name) != nil { throw SchemaError("\(name) can only be a field of a struct: \(context)") }
+    if bitWidth(ofType: name) != nil {
+      throw SchemaError("The type \(name) is allowed only for a field of a struct, but is used in \(context)")
+    }
     guard let type = types[name] else {
       guard let node = Node(builtIn: name, dialect) else {
         throw SchemaError("Cannot resolve field type \(name) in \(context)")
@@ -123,7 +125,7 @@ struct SchemaCompiler {
     switch type.kind {
     case .alias, .structure:
       guard case .structure(let structure) = type.kind, let index = structIndexes[type.fullName] else {
-        throw .malformed("\(type.fullName) has no place")
+        throw .malformed("\(type.fullName) is not among the structs of the schema")
       }
       return .structure(index, framed: !structure.compact)
     case .enumeration(let keys):
@@ -138,7 +140,7 @@ struct SchemaCompiler {
       return .record(key: key, value: try bare(value, context: type.name))
     case .external:
       guard let codec = options.externals[type.fullName] else {
-        throw SchemaError("External encoding is not given: \(type.fullName)")
+        throw SchemaError("No encoding was provided for the external type \(type.fullName)")
       }
       return .external(codec)
     case .versioned(let versions): return try make(versions, type)
@@ -160,7 +162,7 @@ struct SchemaCompiler {
       guard case .structure(let structure, _) = nodes[index], case .structure(let fields)? = types[version.type]?.kind
       else { throw .malformed("\(type.fullName): \(version.type) is not a struct") }
       guard version.version >= Int(cases.last?.version ?? 0) else {
-        throw .malformed("\(type.fullName): versions are not ascending")
+        throw .malformed("\(type.fullName): the versions must be in ascending order")
       }
       let names = fields.fields.map(\.name)
       let hidden = names.contains("version")
@@ -181,7 +183,9 @@ struct SchemaCompiler {
       Value
   )? {
     guard let name = version.map.string else { return nil }
-    guard let map = options.maps[name] else { throw SchemaError("Map is not given: \(name) of \(type.fullName)") }
+    guard let map = options.maps[name] else {
+      throw SchemaError("The map function \(name) of \(type.fullName) was not provided")
+    }
     return map
   }
 }

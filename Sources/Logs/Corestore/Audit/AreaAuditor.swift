@@ -18,7 +18,7 @@ struct AreaAuditor {
   func audit(_ draft: Area?, _ onBlocks: (UInt64) -> Void) throws -> LogAudit {
     var result = LogAudit(key: record.key, draft: draft?.name, length: draft?.head.length ?? 0)
     guard let area = try draft ?? rows.storage.defaultArea(of: record) else {
-      result.damage = [.init(text: "its head is not stored")]
+      result.damage = [.init(text: "the head of the log (its length and signature) is missing")]
       return result
     }
     result.length = area.head.length
@@ -27,11 +27,11 @@ struct AreaAuditor {
       let manifest = try record.manifest.map { try Manifest(decoding: $0) }
       verifier = draft == nil ? Verifier(key: record.key, manifest: manifest) : nil
     } catch {
-      result.damage = [.init(text: "its manifest cannot be read: \(error)")]
+      result.damage = [.init(text: "the manifest of the log cannot be read: \(error)")]
       return result
     }
     if discoveryKey(of: record.key) != record.discoveryKey {
-      result.damage.append(.init(text: "it is stored under another discovery key"))
+      result.damage.append(.init(text: "the log is stored under the wrong discovery key"))
     }
     try check(area, verifier, &result, onBlocks)
     return result
@@ -63,7 +63,7 @@ struct AreaAuditor {
     result.damage += audit.faults.map { fault in
       .init(blocks: fault.blocks.map { $0.lowerBound..<$0.upperBound + 1 }, text: "\(fault)")
     }
-    result.damage += try rows.damagedFiles(of: area).map { .init(text: "\($0) has other bytes than the log") }
+    result.damage += try rows.damagedFiles(of: area).map { .init(text: "\($0) does not match the hashes in the log") }
     result.firstBadBlock = [audit.firstBadBlock, rows.unreadable.compactMap { $0.blocks?.lowerBound }.min()]
       .compactMap(\.self).min()
     guard area.name == nil, audit.missingBlocks > 0, rows.unreadable.isEmpty else { return }

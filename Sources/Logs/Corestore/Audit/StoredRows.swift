@@ -16,7 +16,7 @@ final class StoredRows {
     do { return try body() } catch StoreError.corrupt(_, let detail) {
       let range = block.map { $0..<$0 + 1 }
       guard unreadable.count < Self.limit, !unreadable.contains(where: { $0.blocks == range }) else { return nil }
-      let subject = block.map { "block \($0)" } ?? "a part of it"
+      let subject = block.map { "block \($0)" } ?? "a part of the log"
       unreadable.append(.init(blocks: range, text: "\(subject) cannot be read: \(detail)"))
       return nil
     }

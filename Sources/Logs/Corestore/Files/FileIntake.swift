@@ -120,7 +120,7 @@ package final class FileIntake {
   }
 
   private static func shrunk(_ source: Source) -> StoreError {
-    .system(path: source.path, operation: "read", detail: "it became shorter meanwhile")
+    .system(path: source.path, operation: "read", detail: "the file became shorter while it was being read")
   }
 
   // MARK: Reading

@@ -17,9 +17,10 @@ extension Corestore.OutsideFile {
   package var problem: String? {
     switch condition {
     case .sound: nil
-    case .missing: "\(SafeText.line(path)) cannot be found, so its blocks count as missing"
-    case .changed: "\(SafeText.line(path)) has changed, so its blocks count as missing"
-    case .damaged: "\(SafeText.line(path)) has other bytes than the log"
+    case .missing: "\(SafeText.line(path)) cannot be found, so the blocks that the store kept in this file are missing"
+    case .changed:
+      "\(SafeText.line(path)) has changed, so the blocks that the store kept in this file are treated as missing"
+    case .damaged: "\(SafeText.line(path)) does not match the hashes in the log"
     }
   }
 }

@@ -20,13 +20,14 @@ extension UnsafeWriteError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .copiedStore(let path, let original, let isOriginalThere):
-      "\(path) is a copy of the store that \(isOriginalThere ? "is" : "was") at \(original); "
-        + "restore a backup for a second one, or adopt the copy if the original is never used again"
+      "\(path) is a copy of the store that \(isOriginalThere ? "is" : "was") at \(original); restore a backup "
+        + "to get a second store, or adopt the copy if the original will never be used again"
     case .linkedDatabase(let path, let other):
-      "\(path) and \(other) are two names of one database, and using both would destroy it; remove one of them"
+      "the stores \(path) and \(other) share one database file through a link, and "
+        + "using both would destroy the database; remove one of them"
     case .lostLog(let path, let name, _):
-      "the log \(name) may have been written before: the primary key is older than the database of \(path); "
-        + "restore a backup, or fetch the log from peers first"
+      "the log \(name) may already have been written in a lost database, because the store's primary key is "
+        + "older than the database of \(path); restore a backup, or fetch the log from peers first"
     }
   }
 }

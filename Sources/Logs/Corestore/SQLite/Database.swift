@@ -232,7 +232,7 @@ final class Database {
       return .corrupt(path: path, detail: detail)
     case SQLITE_CANTOPEN where system == ENOENT && access(path, F_OK) != 0: return .missing(path: path)
     case SQLITE_CANTOPEN where system == ENOENT:  // one of the files beside the database, which reading needs too
-      return .readOnly(path: path, detail: "the files beside it cannot be created")
+      return .readOnly(path: path, detail: "SQLite cannot create its auxiliary files in the same folder")
     case SQLITE_CANTOPEN where system == EROFS || system == EACCES: return .readOnly(path: path, detail: detail)
     case SQLITE_IOERR where system != 0, SQLITE_CANTOPEN where system != 0:
       return .system(path: path, operation: operation, detail: "\(detail) (\(String(cString: strerror(system))))")

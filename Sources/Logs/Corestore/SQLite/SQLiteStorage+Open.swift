@@ -154,13 +154,14 @@ extension SQLiteStorage {
     }
     try checkApplication(database)
     guard version >= Schema.version else {
-      throw .readOnly(path: database.path, detail: "schema version \(version) must be migrated first")
+      throw .readOnly(
+        path: database.path, detail: "its schema version \(version) must be migrated before it can be opened read-only")
     }
   }
 
   private static func checkApplication(_ database: Database) throws(StoreError) {
     guard try database.integer("PRAGMA application_id") == Int64(Schema.applicationID) else {
-      throw .corrupt(path: database.path, detail: "an SQLite database, but not of this program")
+      throw .corrupt(path: database.path, detail: "it is an SQLite database, but not a hypertools store")
     }
   }
 
@@ -178,7 +179,7 @@ extension SQLiteStorage {
         }
         if version == 0 {
           guard try database.integer("SELECT count(*) FROM sqlite_schema") == 0 else {
-            throw .corrupt(path: database.path, detail: "an SQLite database, but not of this program")
+            throw .corrupt(path: database.path, detail: "it is an SQLite database, but not a hypertools store")
           }
           try database.execute(Schema.create)
           try database.execute("INSERT INTO meta(key, value) VALUES('created_by', 'hypertools')")

@@ -37,7 +37,7 @@ extension SQLiteStorage {
 
   private func record(_ row: borrowing Statement) throws -> CoreRecord {
     guard let discoveryKey = try row.fixed32(1), let key = try row.fixed32(2) else {
-      throw StoreError.corrupt(path: database.path, detail: "a core has no key")
+      throw StoreError.corrupt(path: database.path, detail: "a log has no key")
     }
     let new = NewCore(
       key: key, discoveryKey: discoveryKey, manifest: row.optionalBytes(3), publicKey: try row.fixed32(4))
@@ -48,7 +48,8 @@ extension SQLiteStorage {
 
   private func id(_ value: Int64) throws -> UInt32 {
     guard let id = UInt32(exactly: value), id < 1 << 23 else {
-      throw StoreError.corrupt(path: database.path, detail: "\(value) is not the number of a core or area")
+      throw StoreError.corrupt(
+        path: database.path, detail: "\(value) is not a valid id of a log or of its storage area")
     }
     return id
   }
@@ -163,7 +164,7 @@ extension SQLiteStorage {
 
   private func area(_ row: borrowing Statement) throws -> Area {
     guard let rootHash = try row.fixed32(8) else {
-      throw StoreError.corrupt(path: database.path, detail: "an area has no root hash")
+      throw StoreError.corrupt(path: database.path, detail: "the storage area of a log has no root hash")
     }
     let head = Head(
       fork: row.unsigned(5), length: row.unsigned(6), byteLength: row.unsigned(7), rootHash: rootHash,

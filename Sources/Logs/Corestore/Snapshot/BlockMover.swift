@@ -21,7 +21,7 @@ struct BlockMover {
       let lost = try move(id..<id + count, from: runs.unsigned(2), runs.unsigned(3), isDryRun)
       if !isDryRun { try extendContiguousBlocks(of: id - first) }
       guard let lost, let key = try runs.fixed32(4) else { continue }
-      let text = "\(file.path) \(file.isMissing ? "is missing" : "has other bytes than the log")"
+      let text = "\(file.path) \(file.isMissing ? "is missing" : "does not match the hashes in the log")"
       damage.append(
         LogAudit(
           key: key, draft: runs.isNull(5) ? nil : runs.text(5), length: length,

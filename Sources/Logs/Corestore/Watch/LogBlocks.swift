@@ -34,7 +34,7 @@ public struct LogBlocks: AsyncSequence {
     public let length: UInt64
 
     public var description: String {
-      "blocks were removed from the log after \(position) of them had been read; it has \(length) now"
+      "the log was truncated after \(position) of its blocks had been read, and its length is now \(length)"
     }
   }
 

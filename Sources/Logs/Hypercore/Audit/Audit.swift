@@ -262,14 +262,17 @@ extension Audit.Fault: CustomStringConvertible {
   /// A one-line message.
   public var description: String {
     switch self {
-    case .missingRoot(let index): "root node \(index) is missing"
-    case .treeHash(let expected, let found): "the roots hash to \(found), the head says \(expected)"
-    case .signature: "the head's signature is not valid for its roots"
-    case .manifest: "the manifest does not belong to the core key"
-    case .node(let index): "node \(index) is not the hash of its children"
-    case .missingNode(let index): "node \(index) is missing beside its sibling"
-    case .block(let index, let expected, let found): "block \(index) hashes to \(found), its leaf says \(expected)"
-    case .unverifiableBlock(let index): "block \(index) is stored without its leaf"
+    case .missingRoot(let index): "root node \(index) of the hash tree is missing"
+    case .treeHash(let expected, let found):
+      "the roots of the hash tree hash to \(found), but the log's head expects \(expected)"
+    case .signature: "the log's signature does not match its hash tree"
+    case .manifest: "the manifest does not match the log's key"
+    case .node(let index): "tree node \(index) does not match the hash of its children"
+    case .missingNode(let index): "tree node \(index) is missing, although its sibling is stored"
+    case .block(let index, let expected, let found):
+      "block \(index) has the hash \(found), but the hash tree expects \(expected)"
+    case .unverifiableBlock(let index):
+      "block \(index) cannot be verified, because its hash is missing from the hash tree"
     }
   }
 }

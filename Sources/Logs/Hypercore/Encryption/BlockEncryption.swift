@@ -28,7 +28,7 @@ public enum EncryptionError: Error, Equatable, Sendable {
 extension EncryptionError: CustomStringConvertible {
   public var description: String {
     switch self {
-    case .tooShort(let count): "An encrypted block has at least 8 bytes, this one \(count)"
+    case .tooShort(let count): "An encrypted block must have at least 8 bytes, but this block has \(count)"
     case .unknownType: "Unrecognised encryption type"
     case .missingKey: "No encryption details were provided"
     }

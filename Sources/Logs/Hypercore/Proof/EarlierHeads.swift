@@ -53,7 +53,9 @@ extension EarlierHeads: CompactEncodable, CompactDecodable {
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
-    guard try reader.uint() == 0 else { throw .invalid("Earlier heads in an unknown version") }
+    guard try reader.uint() == 0 else {
+      throw .invalid("The list of a log's earlier heads has an unknown format version")
+    }
     fork = try reader.uint()
     heads = try reader.array(minimumSize: 2)
   }

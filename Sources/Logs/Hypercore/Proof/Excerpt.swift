@@ -57,13 +57,15 @@ package final class Excerpt: ReadableLog {
     for _ in 0..<(try reader.count(minimumSize: 2)) { blocks[try reader.uint()] = try reader.buffer() }
     guard length <= maximumSafeInteger, let tree = try? MerkleTree(length: length, fork: fork, from: table),
       manifest.matches(key), Verifier(key: key, manifest: manifest).accepts(tree, signature: signature)
-    else { throw .invalid("The head of a log does not have the signatures that its key demands") }
+    else { throw .invalid("The head of a log lacks the signatures that the log's key requires") }
     for (index, block) in blocks {
       var node = index < length ? TreeNode(block: block, at: index) : nil
       while let lower = node, !tree.roots.contains(where: { $0.index == lower.index }) {
         node = table.node(at: FlatTree.sibling(lower.index)).flatMap { try? TreeNode(parentOf: lower, untrusted: $0) }
       }
-      guard let node, tree.roots.contains(node) else { throw .invalid("Block \(index) is not the one that was signed") }
+      guard let node, tree.roots.contains(node) else {
+        throw .invalid("Block \(index) does not match the log's signed hashes")
+      }
     }
     (self.tree, self.blocks, nodes) = (tree, blocks, table.nodes)
   }

@@ -71,7 +71,7 @@ extension FullyRemoteProof: CompactEncodable, CompactDecodable {
   public init(from reader: inout Reader) throws(DecodingError) {
     discoveryKey = try reader.fixed32()
     let message: DataMessage = try reader.value()
-    guard message.request == 0 else { throw .invalid("A pushed proof answers no request") }
+    guard message.request == 0 else { throw .invalid("A pushed proof must not have a request id") }
     proof = message.proof
   }
 }

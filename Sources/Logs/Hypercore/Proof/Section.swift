@@ -28,7 +28,7 @@ extension Section {
   ) throws(DecodingError) -> (blocks: [ArraySlice<UInt8>], proof: [TreeNode]) {
     var reader = Reader(bytes.span.bytes)
     let count = try reader.count()
-    guard count > 0 else { throw .invalid("it holds no blocks") }
+    guard count > 0 else { throw .invalid("the section contains no blocks") }
     let proof = try reader.array(of: TreeNode.self, minimumSize: 34)
     var sizes: [Int] = []
     for _ in 0..<count {
@@ -38,7 +38,7 @@ extension Section {
     }
     let total = sizes.reduce(0, +)
     guard total == reader.remaining else {
-      throw .invalid("its blocks have \(total) bytes, and \(reader.remaining) follow")
+      throw .invalid("the section declares \(total) bytes of blocks, but contains \(reader.remaining)")
     }
     var start = bytes.startIndex + reader.position
     let blocks = sizes.map { size in

@@ -81,11 +81,12 @@ extension SessionError: CustomStringConvertible {
     case .snapshotNotAvailable(let index): "Block \(index) was truncated after the snapshot was taken"
     case .storageEmpty: "No Hypercore is stored here"
     case .storageConflict(let text): text
-    case .frozen: "Two conflicting signatures exist for this core"
+    case .frozen: "Two conflicting signatures exist for this log"
     case .writeInsideRead: "A write transaction cannot start inside a read transaction"
-    case .transactionFailed: "A part of the transaction failed, all of it was undone"
+    case .transactionFailed: "A part of the transaction failed, so the whole transaction was rolled back"
     case .atomConflict(let length, let fork, let foundLength, let foundFork):
-      "The core changed from length \(length), fork \(fork) to length \(foundLength), fork \(foundFork) under an atom"
+      "The log changed from length \(length), fork \(fork) to length "
+        + "\(foundLength), fork \(foundFork) during an atomic write"
     case .corrupt(let text): text
     }
   }

@@ -35,7 +35,7 @@ public struct PartialSignature: Hashable, Sendable {
     var bytes = signature
     if signature.count != 64 {
       guard let first = try MultiSignature(decoding: signature).proofs.first else {
-        throw DecodingError.invalid("A multi-signature without signatures")
+        throw DecodingError.invalid("A multi-signature contains no signatures")
       }
       bytes = first.signature
     }

@@ -169,7 +169,7 @@ extension Storage {
 
   /// Throws: such a storage keeps all blocks itself.
   public func leave(_ blocks: FiledBlocks, in area: AreaID) throws {
-    throw SessionError.storageConflict("This storage keeps all blocks itself")
+    throw SessionError.storageConflict("This kind of storage cannot keep blocks in separate files")
   }
   /// Returns none: such a storage keeps all blocks itself.
   public func filedBlocks(in area: AreaID) throws -> [FiledBlocks] { [] }

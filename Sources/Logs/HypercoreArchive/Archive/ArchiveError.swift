@@ -35,19 +35,19 @@ extension ArchiveError: CustomStringConvertible {
     switch self {
     case .notAnArchive(let detail): "not an archive of logs: \(detail)"
     case .newer(let found, let supported):
-      "the archive has version \(found), this program reads up to \(supported)"
+      "the archive has format version \(found), but this version of hypertools reads only versions up to \(supported)"
     case .damaged(let offset, let part, let detail):
       "the archive is damaged from byte \(offset) on, in \(part): \(detail)"
     case .truncated(let offset, let part): "the archive ends too early, after \(offset) bytes, in \(part)"
     case .conflict(let key, let here, let archived):
-      "two histories of \(KeyIdentifier.encode(key)) were signed: "
-        + "the \(here.length) blocks here and the \(archived.length) blocks in the archive contradict each other"
+      "the log \(KeyIdentifier.encode(key)) has two conflicting signed histories: its \(here.length) "
+        + "blocks in this store contradict its \(archived.length) blocks in the archive"
     case .otherFork(let key, let here, let archived):
-      "\(KeyIdentifier.encode(key)) was truncated: here it has \(here.length) blocks of fork \(here.fork), "
-        + "in the archive \(archived.length) blocks of fork \(archived.fork)"
+      "the log \(KeyIdentifier.encode(key)) was truncated, so its copies differ: this store has \(here.length) "
+        + "blocks of fork \(here.fork), and the archive has \(archived.length) blocks of fork \(archived.fork)"
     case .unclear(let key, let here, let archived):
-      "the archive lacks blocks of \(KeyIdentifier.encode(key)) between the \(here.length) that are here "
-        + "and the \(archived.length) that it has"
+      "cannot tell whether the archive continues the log \(KeyIdentifier.encode(key)): it lacks blocks between "
+        + "the log's length in this store (\(here.length)) and in the archive (\(archived.length))"
     case .system(let path, let operation, let code): "cannot \(operation) \(path): error \(code)"
     }
   }

@@ -30,7 +30,7 @@ public struct ArchiveFile {
       let head: ArchivedHead = try Self.decode(file, frame, part: part)
       let length = head.tree.length
       let isSound = head.isComplete ? log.holdsAll(length) : log.end <= length
-      let objection = isSound ? head.objection : "the index does not match its blocks"
+      let objection = isSound ? head.objection : "the index does not match the log's blocks"
       if let objection {
         throw ArchiveError.damaged(offset: file.offset(of: frame), part: part, detail: objection)
       }

@@ -34,7 +34,9 @@ extension ArchiveIndex: CompactCodable {
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
-    guard try reader.uint8() == HypercoreArchive.Kind.end else { throw .invalid("it is not the end") }
+    guard try reader.uint8() == HypercoreArchive.Kind.end else {
+      throw .invalid("expected the final section, found another kind of section")
+    }
     let count = try reader.uint()
     guard count <= UInt64(reader.remaining) else { throw .outOfBounds(needed: count, remaining: reader.remaining) }
     for _ in 0..<count {
@@ -47,12 +49,12 @@ extension ArchiveIndex: CompactCodable {
         let gap = try reader.uint()
         let count = try reader.uint()
         guard count > 0, gap <= maximumSafeInteger - log.end, count <= maximumSafeInteger - log.end - gap else {
-          throw .invalid("it has an impossible range of blocks")
+          throw .invalid("it lists an invalid range of blocks")
         }
         log.sections.append(log.end + gap..<log.end + gap + count)
       }
       logs.append(log)
     }
-    guard reader.remaining == 0 else { throw .invalid("\(reader.remaining) bytes too many") }
+    guard reader.remaining == 0 else { throw .invalid("\(reader.remaining) unexpected bytes follow its end") }
   }
 }

@@ -63,7 +63,7 @@ public final class ArchiveReader {
     case HypercoreArchive.Kind.end:
       try end(content, at: frame.offset)
       return nil
-    default: throw ArchiveError.damaged(offset: frame.offset, part: part, detail: "a section of an unknown kind")
+    default: throw ArchiveError.damaged(offset: frame.offset, part: part, detail: "a section is of an unknown kind")
     }
   }
 
@@ -88,11 +88,14 @@ public final class ArchiveReader {
   private func nameNextBlocks(_ head: ArchivedHead, _ next: UInt64) {
     part =
       next < head.tree.length
-      ? "\(KeyIdentifier.encode(head.key)) from block \(next) on" : "what follows \(KeyIdentifier.encode(head.key))"
+      ? "\(KeyIdentifier.encode(head.key)) from block \(next) on"
+      : "the part after the log \(KeyIdentifier.encode(head.key))"
   }
 
   private func blocks(_ content: [UInt8], at offset: UInt64) throws(ArchiveError) -> Item {
-    guard let head = heads.last else { throw .damaged(offset: offset, part: part, detail: "blocks before a log") }
+    guard let head = heads.last else {
+      throw .damaged(offset: offset, part: part, detail: "blocks appear before the head of any log")
+    }
     do {
       let section = try BlockSection(content)
       let previous = index.logs[heads.count - 1].end
@@ -102,7 +105,8 @@ public final class ArchiveReader {
       part = "\(KeyIdentifier.encode(head.key)), blocks \(section.first) to \(section.range.upperBound - 1)"
       let nodes = try RangeProof.check(section.blocks, from: section.first, with: section.proof, in: head.tree)
       guard !head.isComplete || section.first == previous else {
-        throw ArchiveError.damaged(offset: offset, part: part, detail: "block \(previous) is missing before them")
+        throw ArchiveError.damaged(
+          offset: offset, part: part, detail: "block \(previous) is missing before these blocks")
       }
       index.logs[heads.count - 1].sections.append(section.range)
       nameNextBlocks(head, section.range.upperBound)

@@ -34,7 +34,7 @@ public struct ArchivedHead: Sendable, Equatable {
     if let manifest, !manifest.matches(key) { return "the manifest does not match the key" }
     // An empty log has no signature.
     if tree.length == 0 && tree.fork == 0 { return nil }
-    return Verifier(key: key, manifest: manifest).accepts(tree, signature: signature) ? nil : "the signature is wrong"
+    return Verifier(key: key, manifest: manifest).accepts(tree, signature: signature) ? nil : "the signature is invalid"
   }
 }
 
@@ -65,7 +65,9 @@ extension ArchivedHead: CompactCodable {
   }
 
   public init(from reader: inout Reader) throws(DecodingError) {
-    guard try reader.uint8() == HypercoreArchive.Kind.log else { throw .invalid("it is not a log") }
+    guard try reader.uint8() == HypercoreArchive.Kind.log else {
+      throw .invalid("expected the head of a log, found another kind of section")
+    }
     let flags = try reader.uint8()
     guard flags & ~Flag.all == 0 else { throw .unknown(what: "flag", value: UInt64(flags & ~Flag.all)) }
     key = try reader.fixed32()

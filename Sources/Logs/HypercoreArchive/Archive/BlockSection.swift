@@ -27,7 +27,9 @@ public struct BlockSection: Sendable {
   /// Decodes a section. Its blocks are slices of `content`.
   init(_ content: [UInt8]) throws(DecodingError) {
     var reader = Reader(content.span.bytes)
-    guard try reader.uint8() == HypercoreArchive.Kind.blocks else { throw .invalid("it holds no blocks") }
+    guard try reader.uint8() == HypercoreArchive.Kind.blocks else {
+      throw .invalid("expected a section of blocks, found another kind of section")
+    }
     log = Int(truncatingIfNeeded: try reader.uint())
     first = try reader.uint()
     (blocks, proof) = try Section.decode(content[reader.position...])

@@ -25,7 +25,8 @@ final class SectionFile {
       offset += UInt64(frame.size)
     }
     guard offset == size - tableSize, offsets.count >= 2 else {
-      throw ArchiveError.damaged(offset: size - tableSize, part: part, detail: "its frames do not match the file")
+      throw ArchiveError.damaged(
+        offset: size - tableSize, part: part, detail: "the frames that it lists do not match the file")
     }
   }
 

@@ -26,7 +26,7 @@ extension BackupError: CustomStringConvertible {
     case .truncated(let offset, let part): "the archive ends too early, after \(offset) bytes, in \(part)"
     case .notABackup(let detail): "not a backup: \(detail)"
     case .newer(let found, let supported):
-      "the archive has version \(found), this program reads up to \(supported)"
+      "the archive has format version \(found), but this version of hypertools reads only versions up to \(supported)"
     case .unsound(let detail): "the archived data is damaged: \(detail)"
     case .system(let path, let operation, let code): "cannot \(operation) \(path): error \(code)"
     }

@@ -123,7 +123,7 @@ extension BackupManifest {
     func bad(_ what: String) -> BackupError { .notABackup(detail: "its manifest has no \(what)") }
     guard let json = try? JSON(parsing: bytes), [Self.format, Self.snapshotFormat].contains(json["format"]?.string),
       let version = json["version"]?.integer
-    else { throw .notABackup(detail: "it has no manifest of a backup") }
+    else { throw .notABackup(detail: "it has no valid backup manifest") }
     let isSnapshot = json["format"]?.string == Self.snapshotFormat
     let newest = isSnapshot ? Self.versionWithPacks : Self.versionWithPrograms
     guard version <= newest else { throw .newer(found: Int(version), supported: newest) }

@@ -32,7 +32,7 @@ public struct BackupReader {
     for file in manifest.files {
       frames.part = file.name
       guard let header = try Self.header(frames), header.name.isExactly(file.name), header.size == file.size else {
-        throw frames.damaged("the file is missing or has another size")
+        throw frames.damaged("the file is missing or has the wrong size")
       }
       var hash = Blake2b()
       let content = file.contentHash.map { _ in SHA256() }
@@ -49,7 +49,7 @@ public struct BackupReader {
     }
     frames.part = "the end"
     for _ in 0..<2 {
-      guard try Self.header(frames) == nil else { throw frames.damaged("another file follows") }
+      guard try Self.header(frames) == nil else { throw frames.damaged("an unexpected file follows the last file") }
     }
     try frames.expectEnd()
   }

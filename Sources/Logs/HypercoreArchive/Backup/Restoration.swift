@@ -13,7 +13,8 @@ public struct Restoration {
   package var repository: Repository?
   /// Is told of a missing or damaged file of the repository. The file is left out, unless this throws.
   package var onLoss: (LargeFile) throws -> Void = { _ in
-    throw BackupError.notABackup(detail: "it is a snapshot, which needs the files of its repository")
+    throw BackupError.notABackup(
+      detail: "it is a snapshot, which cannot be restored without the other files of its repository")
   }
 
   public var manifest: BackupManifest { reader.manifest }
@@ -116,7 +117,7 @@ public struct Restoration {
     let schema = try Corestore.restoreSchema(directory: folder)
     let carried = Dictionary(manifest.largeFiles.map { ($0.name, $0.size) }, uniquingKeysWith: max)
     guard try Snapshot.neededFiles(in: folder) == carried else {
-      throw BackupError.unsound(detail: "the database needs other files than the backup has")
+      throw BackupError.unsound(detail: "the files in the backup are not the files that its database needs")
     }
     let lostPacks = try BlockPacks.restore(manifest.snapshot?.packs ?? [], from: repository, into: folder)
     try lostPacks.forEach(onLoss)

@@ -25,19 +25,20 @@ public final class FrameDecompressor {
   public func content(of frame: UnsafeRawBufferPointer, at offset: UInt64) throws(FrameError) -> [UInt8] {
     let size = ZSTD_getFrameContentSize(frame.baseAddress, frame.count)
     guard size != UInt64.max, size != UInt64.max - 1 else {
-      throw .damaged(offset: offset, detail: "its header lacks the size of its content")
+      throw .damaged(offset: offset, detail: "a frame's header lacks the size of its content")
     }
     guard size <= UInt64(limit) else {
-      throw .damaged(offset: offset, detail: "its content has \(size) bytes, more than \(limit)")
+      throw .damaged(offset: offset, detail: "a frame's content has \(size) bytes, more than the limit of \(limit)")
     }
     // Decoders ignore this bit of the frame header descriptor (RFC 8878, section 3.1.1.1.3), and no encoder sets it.
     // Check it, so that no change goes unnoticed.
     guard frame.count > 4, frame[4] & 0x10 == 0 else {
-      throw .damaged(offset: offset, detail: "the unused bit of its header is set")
+      throw .damaged(offset: offset, detail: "an unused bit is set in a frame's header")
     }
     // The header is not trustworthy, so check that the size is possible before allocating memory.
     guard size <= UInt64(frame.count) * Self.largestRatio else {
-      throw .damaged(offset: offset, detail: "its header claims \(size) bytes of content, more than it can hold")
+      throw .damaged(
+        offset: offset, detail: "a frame's header claims \(size) bytes of content, more than the frame can hold")
     }
     var result = 0
     let content = [UInt8](unsafeUninitializedCapacity: Int(size)) { target, count in
@@ -47,7 +48,9 @@ public final class FrameDecompressor {
     if ZSTD_isError(result) != 0 {
       throw .damaged(offset: offset, detail: String(cString: ZSTD_getErrorName(result)))
     }
-    guard content.count == Int(size) else { throw .damaged(offset: offset, detail: "its content is too short") }
+    guard content.count == Int(size) else {
+      throw .damaged(offset: offset, detail: "a frame's content is shorter than its header claims")
+    }
     return content
   }
 }

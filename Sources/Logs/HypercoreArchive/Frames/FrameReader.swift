@@ -66,7 +66,7 @@ public final class FrameReader {
     guard end - position >= 4 else { return }
     let magic = input.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: position, as: UInt32.self).littleEndian }
     guard magic == ZSTD_MAGICNUMBER || magic & 0xffff_fff0 == UInt32(ZSTD_MAGIC_SKIPPABLE_START) else {
-      throw frameStart == 0 ? FrameError.notCompressed : damaged("no frame begins here")
+      throw frameStart == 0 ? FrameError.notCompressed : damaged("expected the start of a zstd frame")
     }
   }
 

@@ -65,7 +65,7 @@ extension KeyIdentifierError: CustomStringConvertible {
     case .invalidKey: "Invalid Hypercore key"
     case .invalidCharacter(let character, let position):
       "Invalid character in base32 input: \"\(character)\" at position \(position)"
-    case .invalidLength(let count): "Invalid base32 input: no bytes encode to \(count) characters"
+    case .invalidLength(let count): "Invalid base32 input: \(count) characters is not a valid length"
     case .wrongByteCount: "ID must be 32-bytes long"
     }
   }

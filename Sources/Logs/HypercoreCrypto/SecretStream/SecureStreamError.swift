@@ -26,13 +26,16 @@ extension SecureStreamError: CustomStringConvertible {
     switch self {
     case .handshake(let error): error.description
     case .unexpectedRemoteKey(let expected, let found):
-      "the other side has the key \(KeyIdentifier.encode(found)), not \(KeyIdentifier.encode(expected))"
-    case .frameTooLong(let limit, let found): "frame of \(found) bytes received, at most \(limit) are accepted now"
+      "the peer has the key \(KeyIdentifier.encode(found)), but the key "
+        + "\(KeyIdentifier.encode(expected)) was expected"
+    case .frameTooLong(let limit, let found):
+      "received a frame of \(found) bytes, but the current limit is \(limit) bytes"
     case .invalidHeaderCount(let count): "Invalid header message received: \(count) bytes"
     case .invalidHeader: "Invalid header received: it belongs to another stream"
     case .messageTooShort(let count): "Invalid message received: \(count) bytes"
     case .authenticationFailed: "Invalid message received: it does not authenticate"
-    case .messageTooLong(let limit, let found): "message of \(found) bytes, at most \(limit) can be sent"
+    case .messageTooLong(let limit, let found):
+      "cannot send a message of \(found) bytes, because the limit is \(limit) bytes"
     }
   }
 }

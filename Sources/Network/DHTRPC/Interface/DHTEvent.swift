@@ -95,13 +95,13 @@ extension DHTError: CustomStringConvertible {
   /// One line for people.
   public var description: String {
     switch self {
-    case .timeout: "the node did not answer"
+    case .timeout: "the DHT node did not answer"
     case .cancelled: "cancelled"
     case .closed: "this DHT node is closed"
-    case .busy: "too many DHT requests wait already"
+    case .busy: "too many DHT requests are already pending"
     case .noNodes: "no DHT node was found"
-    case .noTokens: "no DHT node accepts a value from here"
-    case .refused(let code): "the DHT nodes refused with error \(code)"
+    case .noTokens: "no DHT node gave permission to store a value"
+    case .refused(let code): "the DHT nodes refused the request with error \(code)"
     }
   }
 }

@@ -59,7 +59,7 @@ public struct RequestTarget: Sendable, Equatable {
       switch byte {
       case UInt8(ascii: "%"):
         guard let high = iterator.next().flatMap(digit), let low = iterator.next().flatMap(digit) else {
-          throw Failure(description: "two hex digits must follow %; %25 stands for % itself")
+          throw Failure(description: "in a URL, % must be followed by two hex digits; write %25 for a literal %")
         }
         bytes.append(high << 4 | low)
       case UInt8(ascii: "+") where isForm: bytes.append(0x20)
@@ -67,7 +67,8 @@ public struct RequestTarget: Sendable, Equatable {
       }
     }
     guard let decoded = String(validating: bytes, as: UTF8.self) else {
-      throw Failure(description: "the address is not UTF-8: %C3%A9 stands for é")
+      throw Failure(
+        description: "the percent-encoded bytes in the URL are not valid UTF-8; for example, write é as %C3%A9")
     }
     return decoded
   }

@@ -53,7 +53,7 @@ final class ConnectionSlots: @unchecked Sendable {
     guard waiting.count <= settings.surplusCount * 7 / 8 else { return refuse(request) }
     request.connection.gate.close()
     if !isWatched {
-      logger.notice("HTTP requests wait: too many at once")
+      logger.notice("HTTP requests are being queued, because too many are in progress")
       watch()
     }
   }
@@ -86,7 +86,7 @@ final class ConnectionSlots: @unchecked Sendable {
   }
 
   private func refuse(_ request: Request) {
-    logger.notice("HTTP connection refused: too many")
+    logger.notice("HTTP connection refused: too many requests are waiting")
     request.connection.refuse(.busy)
   }
 

@@ -213,7 +213,7 @@ final class HTTPConnection: ChannelInboundHandler {
     var reserved = response.body.count
     if !server.reserve(reserved) {
       (reserved, length) = (0, nil)
-      let reason = "other clients must first read their answers; try again"
+      let reason = "the server is busy, because its buffers are full of data for other clients; try again"
       response = server.service.refusal(.unavailable, code: "BUSY", reason)
     }
     answerByteCount += reserved

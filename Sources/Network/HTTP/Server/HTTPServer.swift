@@ -114,7 +114,8 @@ extension HTTPServer {
       guard !isDraining else { return channel.close(promise: nil) }
       if connections.count - settings.surplusCount >= settings.connectionCount {
         guard let idle = HTTPConnection.longestIdle(of: connections.values) else {
-          logger.notice("HTTP connection refused: too many", metadata: ["address": "\(endpoint.address)"])
+          logger.notice(
+            "HTTP connection refused: too many open connections", metadata: ["address": "\(endpoint.address)"])
           return channel.close(promise: nil)
         }
         idle.close()

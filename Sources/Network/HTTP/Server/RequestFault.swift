@@ -14,31 +14,36 @@ struct RequestFault: Error {
     self =
       switch error {
       case .headerOverflow: .headTooLarge(settings)
-      case .invalidURL: .malformed("the address has a character that must be percent-encoded, as %C3%A9 for é")
+      case .invalidURL:
+        .malformed("the URL contains a character that must be percent-encoded; for example, write é as %C3%A9")
       case .invalidVersion:
         Self(
-          .versionNotSupported, "BAD_REQUEST", "this server speaks HTTP/1.1 and HTTP/1.0, whose lines end with CR LF")
+          .versionNotSupported, "BAD_REQUEST",
+          "this server supports only HTTP/1.1 and HTTP/1.0, and request lines must end with CR LF")
       default: .malformed("this is not an HTTP/1.1 request: \(error)")
       }
   }
 
-  static let busy = Self(.unavailable, "BUSY", "other requests must be answered first; try again")
+  static let busy = Self(.unavailable, "BUSY", "the server is busy with other requests; try again")
 
-  static let unencrypted = malformed("this port speaks HTTPS, so its address begins with https://, not with http://")
+  static let unencrypted = malformed("this port serves HTTPS, so the URL must begin with https://, not with http://")
 
   static func malformed(_ reason: String) -> Self { Self(.badRequest, "BAD_REQUEST", reason) }
 
   static func headTooLarge(_ settings: HTTPServerSettings) -> Self {
     Self(
       .fieldsTooLarge, "TOO_LARGE",
-      "a request has at most \(settings.fieldCount) fields, and with its address \(settings.fieldsByteCount) bytes")
+      "the request's headers are too large: the limit is \(settings.fieldCount) "
+        + "headers, and \(settings.fieldsByteCount) bytes including the URL")
   }
 
   static func bodyTooLarge(_ limit: Int) -> Self {
-    Self(.tooLarge, "TOO_LARGE", "the body of this request has at most \(limit) bytes")
+    Self(.tooLarge, "TOO_LARGE", "the request body is too large: the limit for this request is \(limit) bytes")
   }
 
   static func late(_ settings: HTTPServerSettings) -> Self {
-    Self(.requestTimeout, "TIMEOUT", "the request did not arrive within \(settings.requestMilliseconds / 1_000) s")
+    Self(
+      .requestTimeout, "TIMEOUT", "the complete request did not arrive within \(settings.requestMilliseconds / 1_000) s"
+    )
   }
 }

@@ -16,11 +16,13 @@ struct RequestHead {
     try Self.checkSize(head.uri, fields, settings)
     let isOld = head.version == .http1_0
     let hosts = fields.values("Host")
-    guard hosts.count == 1 || hosts.isEmpty && isOld else { throw .malformed("a request has one field Host") }
+    guard hosts.count == 1 || hosts.isEmpty && isOld else {
+      throw .malformed("a request must have exactly one Host header")
+    }
     if let authority = RequestTarget.authority(of: head.uri) { fields["Host"] = String(authority) }
     // Clients of Unix sockets send paths and worse, so the form is not checked further.
     if let host = fields["Host"], host.contains(where: { $0.isWhitespace || $0 == "@" }) {
-      throw .malformed("\(host) is not a host")
+      throw .malformed("the Host header is invalid: \(host)")
     }
     func items(_ name: String) -> [String] { fields[name].map { HTTPFields.items($0.lowercased()) } ?? [] }
     let codings = items("Transfer-Encoding")
@@ -28,10 +30,10 @@ struct RequestHead {
       bodyByteCount = fields["Content-Length"].map { Int($0) ?? .max } ?? 0
     } else {
       // A proxy might see the end of such a body elsewhere (§6.1, §6.3).
-      guard !isOld else { throw .malformed("HTTP/1.0 has no Transfer-Encoding; send Content-Length") }
-      guard codings.last == "chunked" else { throw .malformed("Transfer-Encoding ends with chunked") }
+      guard !isOld else { throw .malformed("HTTP/1.0 does not support Transfer-Encoding; send Content-Length instead") }
+      guard codings.last == "chunked" else { throw .malformed("the Transfer-Encoding header must end with chunked") }
       guard codings.count == 1 else {
-        throw RequestFault(.notImplemented, "BAD_REQUEST", "the only Transfer-Encoding of this server is chunked")
+        throw RequestFault(.notImplemented, "BAD_REQUEST", "this server supports only Transfer-Encoding: chunked")
       }
       bodyByteCount = nil
     }
@@ -48,7 +50,7 @@ struct RequestHead {
   ) throws(RequestFault) {
     let limit = settings.fieldsByteCount
     guard target.utf8.count <= limit else {
-      throw RequestFault(.targetTooLong, "TOO_LARGE", "the address of a request has at most \(limit) bytes")
+      throw RequestFault(.targetTooLong, "TOO_LARGE", "the URL is too long: the limit is \(limit) bytes")
     }
     let size = fields.all.reduce(target.utf8.count) { $0 + $1.name.utf8.count + $1.value.utf8.count }
     guard size <= limit else { throw .headTooLarge(settings) }

@@ -100,11 +100,13 @@ package final class CertificateFiles: Sendable {
         switch error {
         case .noCertificate: "\(chain) has no certificate in PEM format, which begins with -----BEGIN CERTIFICATE-----"
         case .brokenCertificate(let number): "certificate \(number) in \(chain) is incomplete or damaged"
-        case .noKey: "\(key) has no whole private key in PEM format"
-        case .encryptedKey: "the key in \(key) has a password, and a server needs a key without one"
+        case .noKey: "\(key) contains no complete private key in PEM format"
+        case .encryptedKey:
+          "the private key in \(key) is protected by a password, but the server needs an unencrypted key"
         case .foreignKey: "the key in \(key) does not belong to the certificate in \(chain)"
-        case .wrongOrder(let number): "the server's certificate must come first in \(chain), but is number \(number)"
-        case .refused(let reason): "libssl refuses \(chain) with \(key): \(reason)"
+        case .wrongOrder(let number):
+          "the server's certificate must come first in \(chain), but it is certificate number \(number)"
+        case .refused(let reason): "libssl rejects the certificate \(chain) with the key \(key): \(reason)"
         }
       throw .unusable(text)
     }
@@ -121,9 +123,10 @@ package final class CertificateFiles: Sendable {
     defer { close(file) }
     var status = stat()
     guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-      throw .unusable("\(path) is not a regular file, which the server could read again after a renewal")
+      throw .unusable(
+        "\(path) must be a regular file, so that the server can read it again when the certificate is renewed")
     }
-    guard status.st_size <= maximumByteCount else { throw .unusable("\(path) has more than 1 MiB") }
+    guard status.st_size <= maximumByteCount else { throw .unusable("\(path) is larger than the limit of 1 MiB") }
     var bytes = [UInt8](repeating: 0, count: Int(status.st_size))
     let count = Glibc.read(file, &bytes, bytes.count)
     guard count >= 0 else { throw .unreadable(path: path, code: errno) }

@@ -72,7 +72,7 @@ extension ConnectError: CustomStringConvertible {
     switch self {
     case .noNodes: "no DHT node answers"
     case .notFound: "no server has announced this key in the DHT"
-    case .noAnswer: "the key is announced, but its server does not answer"
+    case .noAnswer: "the key is announced in the DHT, but its server does not answer"
     case .otherVersion: "the server speaks another version of HyperDHT"
     case .refused(let error): "the server refuses the connection with error \(error.rawValue)"
     case .noStream: "the server offers no UDX stream"

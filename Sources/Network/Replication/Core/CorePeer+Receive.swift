@@ -115,7 +115,7 @@ extension CorePeer {
 
   private func checkQueue() throws(ProtomuxError) {
     let limit = replicator.settings.maximumQueuedRequests
-    guard queue.count < limit else { throw .violation("more than \(limit) requests wait to be answered") }
+    guard queue.count < limit else { throw .violation("the other side has more than \(limit) unanswered requests") }
   }
 
   // MARK: Answers
@@ -230,7 +230,8 @@ extension CorePeer {
     pause =
       pause
       ?? .invalidData(
-        "its manifest has version \(version), and this release reads only versions up to \(Manifest.newestVersion)")
+        "the log's manifest has version \(version), but this version of hypertools "
+          + "reads only versions up to \(Manifest.newestVersion)")
     var reader = Reader(payload.span.bytes)
     guard (try? reader.uint()) != nil, let id = try? reader.uint(), let entry = requests.entry(id) else { return }
     receiveMismatch(id, entry)
@@ -239,7 +240,7 @@ extension CorePeer {
   func receiveMismatch(_ id: UInt64, _ entry: RequestTable.Entry) {
     requests.remove(id)
     replicator.released(entry, by: self, isRefusal: true)
-    if pause == nil { pause = .invalidData("an answer does not fit its request") }
+    if pause == nil { pause = .invalidData("a response does not match its request") }
   }
 
   // MARK: Results of answers

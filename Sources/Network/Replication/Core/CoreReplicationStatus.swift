@@ -100,7 +100,7 @@ extension CoreReplicationStatus.PauseReason: CustomStringConvertible {
   public var description: String {
     switch self {
     case .invalidData(let reason): "invalid data: \(reason)"
-    case .refusals(let limit): "\(limit) requests without data"
+    case .refusals(let limit): "the peer answered \(limit) requests without sending data"
     }
   }
 }
@@ -116,13 +116,13 @@ extension CoreReplicationStatus.Wait: CustomStringConvertible {
     return switch self {
     case .peer: "waits for a peer"
     case .channel(let peers): "waits for \(text(peers)) to open the log"
-    case .sync(let peers): "waits for \(text(peers)) to send the length"
+    case .sync(let peers): "waits for \(text(peers)) to send the log's length"
     case .upgrade(let length, _), .upgradeOffer(let length, _):
       "waits for a peer to send the newest blocks, up to \(length)"
     case .blocks(let range, let count, let peers): "waits for \(text(count, of: range)) from \(text(peers))"
     case .holder(let range, let count): "waits for a peer that has \(text(count, of: range))"
     case .reorg(let fork, let peer): "waits for peer \(peer) to show where its fork \(fork) begins"
-    case .seek(let bytes): "waits for the position of byte \(bytes)"
+    case .seek(let bytes): "waits to find the block that contains byte \(bytes)"
     case .store(let reason): "waits for the store: \(reason)"
     case .frozen: "accepts no more data: two conflicting signatures exist"
     }

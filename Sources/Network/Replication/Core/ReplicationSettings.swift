@@ -95,8 +95,8 @@ extension ReplicationError: CustomStringConvertible {
     case .cancelled: "the request was cancelled"
     case .closed: "the log is no longer replicated"
     case .frozen: "two conflicting signatures exist for this log; ask its owner which copy to keep"
-    case .outOfRange: "no log has a block or byte at this position"
-    case .tooManyRequests(let limit): "more than \(limit) requests wait; ask again when some are answered"
+    case .outOfRange: "the block index or byte offset is out of range for any log"
+    case .tooManyRequests(let limit): "more than \(limit) requests are pending; retry when some have been answered"
     case .store(let reason): "the store failed: \(reason)"
     }
   }

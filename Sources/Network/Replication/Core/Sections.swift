@@ -70,7 +70,8 @@ struct Sections {
       if peer.sections.standing != .failed { peer.sections.standing = .agreed }
     case .request(let request):
       guard peer.sections.queue.count < 4 * inFlightLimit else {
-        throw ProtomuxError.violation("more than \(4 * inFlightLimit) requests for sections wait to be answered")
+        throw ProtomuxError.violation(
+          "the other side has more than \(4 * inFlightLimit) unanswered requests for ranges of blocks")
       }
       peer.sections.queue.append(request)
     case .section(let id, let blocks, let proof):

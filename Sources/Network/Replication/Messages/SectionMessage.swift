@@ -49,7 +49,9 @@ enum SectionMessage {
     case 1:
       let (id, fork, first) = (try reader.uint(), try reader.uint(), try reader.uint())
       let (count, length) = (try Self.count(&reader), try reader.uint())
-      guard first < length, count <= length - first else { throw .invalid("a section ends after its log") }
+      guard first < length, count <= length - first else {
+        throw .invalid("a range of blocks extends beyond the end of its log")
+      }
       self = .request(Request(id: id, fork: fork, blocks: first..<first + count, length: length))
     case 2:
       let id = try reader.uint()
@@ -64,7 +66,9 @@ enum SectionMessage {
 
   private static func count(_ reader: inout Reader) throws(DecodingError) -> UInt64 {
     let count = try reader.uint()
-    guard (1...maximumCount).contains(count) else { throw .invalid("a section has \(count) blocks") }
+    guard (1...maximumCount).contains(count) else {
+      throw .invalid("a range of blocks has the invalid length \(count)")
+    }
     return count
   }
 }

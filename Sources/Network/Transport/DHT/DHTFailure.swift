@@ -7,7 +7,7 @@ internal import HyperDHT
 /// one of these.
 public enum DHTFailure: String, Error, Sendable, CaseIterable {
   /// The program has chosen no DHT; see ``TransportLoop/dht``.
-  case noDHT = "no DHT is chosen in which the key could be found"
+  case noDHT = "cannot look up the key, because no DHT is configured"
   /// No node of the DHT answers.
   case noNodes = "no DHT node answers"
   /// The peer is not there, or does not know the DHT.
@@ -67,14 +67,16 @@ extension DHTFailure {
   /// What to do about it.
   package var nextStep: String {
     switch self {
-    case .noDHT: "--dht HOST:PORT chooses one"
-    case .noNodes: "`dht-node ping HOST` asks one of them; do UDP packets get through?"
-    case .notAnnounced: "is the server running, and with the same --dht?"
-    case .noAnswer: "is the server running? It may also admit only other keys"
-    case .unreachable: "both may be behind random NATs; open the server's UDP port, or use TCP with KEY@HOST:PORT"
-    case .refused: "its log may say why"
-    case .otherVersion, .noStream: "a JavaScript server needs hyperdht 6; KEY@HOST:PORT uses TCP instead"
-    case .refusedByNodes: "do they run a version that works with this one?"
+    case .noDHT: "choose a DHT with --dht HOST:PORT"
+    case .noNodes: "test a DHT node with `dht-node ping HOST`, and check that no firewall blocks UDP"
+    case .notAnnounced: "check that the server is running, and that it uses the same --dht"
+    case .noAnswer: "check that the server is running, and that it admits your key"
+    case .unreachable:
+      "both sides may be behind NATs that choose random ports; open the "
+        + "server's UDP port, or use TCP with KEY@HOST:PORT"
+    case .refused: "look for the reason in the server's log messages"
+    case .otherVersion, .noStream: "a JavaScript server must use hyperdht 6; or connect over TCP with KEY@HOST:PORT"
+    case .refusedByNodes: "check that the DHT nodes run a version that is compatible with this version of hypertools"
     }
   }
 }

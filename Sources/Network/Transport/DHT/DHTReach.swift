@@ -26,27 +26,33 @@ package struct DHTReach: Hashable, Sendable {
   /// - Parameter address: that of the server's socket.
   init(_ reachability: Reachability, at address: DHTAddress) {
     let port = address.port
-    let forward = "forward UDP port \(port) to this machine, and let it through its firewalls"
+    let forward = "forward UDP port \(port) to this machine, and open the port in its firewalls"
     self.port = port
     (kind, text, nextStep) =
       switch reachability {
       case .notAnnounced:
-        (.notAnnounced, "no: no DHT node knows of UDP port \(port)", "`dht-node ping HOST` asks one of them")
+        (
+          .notAnnounced, "no: UDP port \(port) is not announced at any DHT node",
+          "test a DHT node with `dht-node ping HOST`"
+        )
       case _ where address.host.isLoopback:
-        (.local, "only from this machine, at UDP port \(port), since its DHT is on the loopback", nil)
+        (.local, "only from this machine, at UDP port \(port), since the DHT runs on loopback", nil)
       case .checking: (.checking, "not known yet; at UDP port \(port)", nil)
       case .untested:
-        (.untested, "not known: no DHT node on another machine can try UDP port \(port)", "let that port through")
+        (
+          .untested, "not known: no DHT node on another machine can test UDP port \(port)",
+          "open that port in any firewall"
+        )
       case .open(let address): (.open, "yes, at \(address.host), UDP port \(address.port)", nil)
       case .firewall(let host):
-        (.firewall, "by hole punching: a firewall at \(host) keeps strangers out", "let UDP port \(port) through")
+        (.firewall, "by hole punching: a firewall at \(host) blocks incoming packets", "open UDP port \(port)")
       case .consistentNAT(let host): (.consistentNAT, "by hole punching: behind a consistent NAT at \(host)", forward)
       case .randomNAT(let host):
         (
-          .randomNAT, "slowly, and not from behind another such NAT: the NAT at \(host) changes its ports at random",
+          .randomNAT, "slowly: the NAT at \(host) chooses random ports, so peers behind a similar NAT cannot connect",
           forward
         )
-      case .unknownNAT: (.unknownNAT, "perhaps by hole punching: behind a NAT whose kind the DHT cannot tell", forward)
+      case .unknownNAT: (.unknownNAT, "perhaps by hole punching: behind a NAT of an unknown kind", forward)
       }
   }
 }

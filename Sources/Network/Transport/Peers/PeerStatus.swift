@@ -25,7 +25,7 @@ extension PeerStatus: CustomStringConvertible {
   public var description: String {
     switch state {
     case .connected(let time, let address, let isOutgoing):
-      isOutgoing ? "connected for \(time / 1_000) s" : "connected for \(time / 1_000) s, by \(address)"
+      isOutgoing ? "connected for \(time / 1_000) s" : "connected for \(time / 1_000) s, from \(address)"
     case .connecting: "connecting"
     case .waiting(_, nil): "about to connect"
     case .waiting(let time, let reason?): "connecting again in \((time + 999) / 1_000) s: \(reason)"

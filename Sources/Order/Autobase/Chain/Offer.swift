@@ -33,7 +33,9 @@ extension Offer: CompactCodable {
 
   package init(from reader: inout Reader) throws(DecodingError) {
     for _ in 0..<(try reader.count()) { links.append(try reader.buffer()) }
-    guard links.reduce(0, { $0 + $1.count }) <= Self.maximumByteCount else { throw .invalid("A chain is too long") }
+    guard links.reduce(0, { $0 + $1.count }) <= Self.maximumByteCount else {
+      throw .invalid("A chain of proofs exceeds the size limit")
+    }
     (state, isWhole) = (try reader.buffer(), try reader.bool())
   }
 

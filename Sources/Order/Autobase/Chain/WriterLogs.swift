@@ -49,13 +49,13 @@ package struct WriterLogs {
   }
 
   package mutating func manifest(of core: Fixed32) throws -> Manifest? {
-    try needs.core(core, 0, "the system core", in: storage)?.manifest
+    try needs.core(core, 0, "the system log", in: storage)?.manifest
   }
 
   /// The signed head of a system core, with its last block.
   package mutating func head(of core: Fixed32) throws -> Excerpt? {
-    guard let log = try needs.core(core, 1, "the system core", in: storage)?.signedLog as? Hypercore else { return nil }
-    return try needs.read(core, "the system core") { try Excerpt(of: log, blocks: [log.length - 1]) }
+    guard let log = try needs.core(core, 1, "the system log", in: storage)?.signedLog as? Hypercore else { return nil }
+    return try needs.read(core, "the system log") { try Excerpt(of: log, blocks: [log.length - 1]) }
   }
 
   /// The state at the signed head of a system core.
@@ -71,7 +71,7 @@ package struct WriterLogs {
   private mutating func members(of system: Manifest) throws -> [(key: Fixed32, member: Member)] {
     guard try state(of: system.key) != nil, let log = try storage.view(key: system.key)?.signedLog else { return [] }
     let bee = Hyperbee(DecryptedLog(log, keys.view(SystemView.name, system)))
-    let members = try needs.read(system.key, "the system core") { try SystemView.members(in: bee) } ?? []
+    let members = try needs.read(system.key, "the system log") { try SystemView.members(in: bee) } ?? []
     return members.filter { !$0.member.isRemoved }
   }
 

@@ -49,7 +49,9 @@ struct AppliedTip {
     for entry in entries {
       guard let sequence = LinearizerUpdate.sequence(ofRecordKey: entry.key) else { continue }
       if records.isEmpty { first = sequence }
-      guard sequence == next else { throw AutobaseError.corrupt("local record \(sequence) follows \(next)") }
+      guard sequence == next else {
+        throw AutobaseError.corrupt("expected local record \(next), found record \(sequence)")
+      }
       records.append(try LinearizerUpdate(decoding: entry.value))
       effects.append(.other)
     }

@@ -159,7 +159,7 @@ extension Autobase {
       if !localEntries.nodes.isEmpty, !intake.limits.isEmpty { continue }
       if queue.isEmpty { break }
       guard !localEntries.nodes.isEmpty else {
-        throw AutobaseError.corrupt("the local log holds entries whose references are not stored here")
+        throw AutobaseError.corrupt("this node's log refers to log entries that are not in the store")
       }
     }
     try confirmHandover()

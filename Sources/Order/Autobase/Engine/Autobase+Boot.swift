@@ -231,10 +231,11 @@ extension Autobase {
       }
       try truncate(encryption, to: info.encryptionLength)
       for view in userViews where view.length < info.length(of: view) {
-        throw AutobaseError.corrupt("view \(view.name) has \(view.length) blocks, fewer than are final")
+        throw AutobaseError.corrupt(
+          "the view \(view.name) has only \(view.length) blocks, fewer than its indexed length")
       }
       guard system.length == length else {
-        throw AutobaseError.corrupt("the system view has \(system.length) blocks, fewer than \(length)")
+        throw AutobaseError.corrupt("the system log has only \(system.length) blocks, but should have \(length)")
       }
     }
   }

@@ -56,7 +56,7 @@ extension Autobase {
     let cores: ViewSet
     if let boot {
       guard let core = try storage.view(key: boot.key) else {
-        throw AutobaseError.corrupt("the system core \(boot.key) is not stored")
+        throw AutobaseError.corrupt("the system log \(boot.key) is not in the store")
       }
       core.show(tip.systemLength)
       let linked = try core.manifest.linked?.first.flatMap { try storage.view(key: $0) }

@@ -32,15 +32,15 @@ extension AutobaseError: CustomStringConvertible {
     switch self {
     case .notWritable: "Not writable"
     case .emptyValue: "A value must not be empty"
-    case .viewNotWritable(let name): "View \(name) can only be written inside apply"
+    case .viewNotWritable(let name): "View \(name) can only be written inside the apply function"
     case .unknownView(let name): "No view named \(name) was opened"
     case .truncationOfSignedBlocks(let name, let length, let signed):
       "View \(name) cannot be truncated to \(length): \(signed) blocks are signed"
     case .lastIndexer: "Not allowed to remove the last indexer"
-    case .upgradeRequired(let version): "Autobase upgrade required: the system has version \(version)"
-    case .interrupted(let reason): "Interrupted by apply: \(reason)"
+    case .upgradeRequired(let version): "Autobase upgrade required: the system log has format version \(version)"
+    case .interrupted(let reason): "Interrupted by the apply function: \(reason)"
     case .closed: "Autobase is closing"
-    case .manifestUnknown(let key): "The manifest of core \(key) is not known here yet"
+    case .manifestUnknown(let key): "The manifest of the log \(key) has not been received yet"
     case .corrupt(let reason): "The store is inconsistent: \(reason)"
     }
   }

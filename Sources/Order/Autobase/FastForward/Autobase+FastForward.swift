@@ -62,7 +62,8 @@ extension Autobase {
   public var fastForwardWait: String? {
     guard isFastForwarding, case let state = fastForwardState else { return nil }
     let name =
-      state.running?.length.map { "a fast-forward to system length \($0)" } ?? state.checkpoint.map(Self.wait)
+      state.running?.length.map { "a fast-forward to the signed state at system log length \($0)" }
+      ?? state.checkpoint.map(Self.wait)
     let rest = state.running.map { $0.rest.values.reduce(0) { $0 + $1.count } }.flatMap { $0 > 0 ? $0 : nil }
     let wait = state.running.map { $0.needs.wait ?? $0.signatures.wait } ?? state.needs.wait
     return (name ?? "a fast-forward")
@@ -70,7 +71,7 @@ extension Autobase {
   }
 
   static func wait(forCheckpoint core: Fixed32) -> String {
-    "a fast-forward to the checkpoint \(KeyIdentifier.encode(core))"
+    "a fast-forward to the signed state with the system key \(KeyIdentifier.encode(core))"
   }
 
   /// When to call ``fastForward(now:)`` even if nothing has happened.

@@ -16,7 +16,7 @@ struct SignedSystem {
   ///
   /// - Parameter length: that of the state; nil for the stored head, if it has at least `least` blocks.
   init?(_ key: Fixed32, length: UInt64?, least: UInt64 = 1, _ base: Autobase, _ needs: inout NeededBlocks) throws {
-    guard let core = try needs.core(key, length ?? least, "the system core", in: base.storage),
+    guard let core = try needs.core(key, length ?? least, "the system log", in: base.storage),
       let blocks = try Self.replacements(before: core.manifest, base.storage, &needs)
     else { return nil }
     let keys = BlockKeys(baseKey: base.key, encryptionKey: base.encryptionKey)
@@ -31,31 +31,33 @@ struct SignedSystem {
   ) throws -> [[UInt8]]? {
     guard core.version >= 2 else { return [] }
     guard let linked = core.linked?.first else {
-      throw AutobaseError.corrupt("the system core \(core.key) names no encryption core")
+      throw AutobaseError.corrupt("the system log \(core.key) does not refer to an encryption log")
     }
-    guard let log = try needs.core(linked, 1, "the encryption core", in: storage)?.signedLog else { return nil }
+    guard let log = try needs.core(linked, 1, "the encryption log", in: storage)?.signedLog else { return nil }
     guard log.length <= maximumReplacementCount else {
-      throw AutobaseError.corrupt("the encryption core \(linked) is too long")
+      throw AutobaseError.corrupt("the encryption log \(linked) is too long")
     }
     let blocks = try (0..<log.length).compactMap { index in
-      try needs.read(linked, "the encryption core") { try log.block(at: index) }
+      try needs.read(linked, "the encryption log") { try log.block(at: index) }
     }
     return blocks.count == log.length ? blocks : nil
   }
 
   /// Nil while its block is missing.
   func info(_ needs: inout NeededBlocks) throws -> SystemInfo? {
-    guard let found = try needs.read(core.key, "the system core", { try SystemView.info(at: length, bee) }) else {
+    guard let found = try needs.read(core.key, "the system log", { try SystemView.info(at: length, bee) }) else {
       return nil
     }
-    guard let found, found.members > 0 else { throw AutobaseError.corrupt("\(core.key) does not end with a state") }
+    guard let found, found.members > 0 else {
+      throw AutobaseError.corrupt("the system log \(core.key) does not end with a complete state")
+    }
     return found
   }
 
   /// The record of a writer, and the block with it; nil if there is none, or while blocks are missing.
   @discardableResult
   func member(_ writer: Fixed32, _ needs: inout NeededBlocks) throws -> (member: Member, index: UInt64)? {
-    let entry = try needs.read(core.key, "the system core") { try bee.get(SystemView.memberKey(writer)) }
+    let entry = try needs.read(core.key, "the system log") { try bee.get(SystemView.memberKey(writer)) }
     guard let entry = entry ?? nil, let value = entry.value else { return nil }
     return (try Member(decoding: value), entry.sequence)
   }

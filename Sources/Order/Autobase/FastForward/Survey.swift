@@ -108,7 +108,7 @@ struct Survey {
     let (own, isOwn) = (base.system.view.manifest, id.core == base.systemKey)
     guard
       let length = try state?.length
-        ?? logs.needs.core(id.core, 1, "the system core", in: base.storage)?.signedLog.length,
+        ?? logs.needs.core(id.core, 1, "the system log", in: base.storage)?.signedLog.length,
       let replacements = try SignedSystem.replacements(before: core, base.storage, &logs.needs),
       let ownReplacements = try SignedSystem.replacements(before: own, base.storage, &logs.needs)
     else { return }

@@ -159,20 +159,22 @@ extension AutobaseStatus.Wait: CustomStringConvertible {
     func names(_ keys: [Fixed32]) -> String { keys.map(name).joined(separator: ", ") }
     return switch self {
     case .nothing: "nothing: everything is indexed and signed"
-    case .firstNode: "the first block of the bootstrap writer's log"
-    case .indexerNode(let keys): "an indexer (\(names(keys))) to refer to what others wrote"
+    case .firstNode: "the first block of the log of the writer that created the base"
+    case .indexerNode(let keys): "an indexer (\(names(keys))) to acknowledge the new log entries"
     case .votes(let keys, let needed): "votes from \(needed) of: \(names(keys))"
     case .signatures(let keys, let needed): "signatures from \(needed) of: \(names(keys))"
     case .blocks(let node, let writer?):
-      "blocks of \(names([node.key])) up to \(node.length), to which \(names([writer])) refers"
-    case .blocks(let node, nil): "blocks of \(names([node.key])) up to \(node.length), which peers have announced"
+      "the log of \(names([node.key])) up to length \(node.length), to which \(names([writer])) refers"
+    case .blocks(let node, nil):
+      "the log of \(names([node.key])) up to length \(node.length), which peers have announced"
     case .frozen(let node):
-      "the rest of \(names([node.key])), which is not read: block \(node.length - 1) is not a message of this base"
+      "the rest of the log of \(names([node.key])), which is ignored: block "
+        + "\(node.length - 1) is not a valid log entry of this base"
     case .conflict(let key):
-      "the rest of \(names([key])), which is not accepted: two conflicting signatures of it were seen"
+      "the rest of the log of \(names([key])), which is rejected: the log has two conflicting signatures"
     case .obstacle(let obstacle): "\(obstacle)"
     case .indexing(let length):
-      "the system view to be indexed here up to length \(length), which the indexers have signed"
+      "the system log to be indexed here up to length \(length), which the indexers have already signed"
     }
   }
 }

@@ -18,9 +18,9 @@ extension AutobaseObstacle: CustomStringConvertible {
   /// One line for people.
   public var description: String {
     switch self {
-    case .interrupted(let reason): "apply, which stopped the base: \(reason)"
+    case .interrupted(let reason): "the apply function, which stopped the base: \(reason)"
     case .storeFailed(let reason): "the store: \(reason)"
-    case .recovering(let length): "a peer to confirm that the local log ends at \(length)"
+    case .recovering(let length): "a peer to confirm that this node's own log ends at length \(length)"
     case .fastForwarding(let wait): wait
     case .missingBlocks(let view, let indexes):
       "\(indexes.count == 1 ? "block" : "blocks") \(indexes.map { "\($0)" }.joined(separator: ", ")) of the view \(view)"

@@ -17,7 +17,7 @@ package final class SignedStart {
 
     fileprivate init(_ system: PartialLog) throws {
       guard let info = try SignedStart.info(of: system), !info.indexers.isEmpty else {
-        throw AutobaseError.corrupt("no state of the system core ends at length \(system.length)")
+        throw AutobaseError.corrupt("the system log has no complete state at length \(system.length)")
       }
       (self.system, self.info) = (system, info)
       members = Dictionary(try SystemView.members(in: Hyperbee(system)).map { ($0.key, $0.member) }) { $1 }

@@ -141,7 +141,8 @@ public final class MemoryViewStorage: ViewStorage {
 
   public func reset(to length: UInt64) throws {
     guard length <= signedLength else {
-      throw AutobaseError.corrupt("view core \(key) has \(signedLength) signed blocks, not \(length)")
+      throw AutobaseError.corrupt(
+        "the view log \(key) has only \(signedLength) signed blocks, but should have \(length)")
     }
     blocks.removeSubrange(Int(length)...)
     nodes.truncate(to: length)

@@ -101,7 +101,8 @@ final class StoredView: ViewStorage {
   func reset(to length: UInt64) throws {
     try dropDraft()
     guard length <= core.length else {
-      throw AutobaseError.corrupt("view core \(key) has \(core.length) signed blocks, not \(length)")
+      throw AutobaseError.corrupt(
+        "the view log \(key) has only \(core.length) signed blocks, but should have \(length)")
     }
     shownLength = length
   }

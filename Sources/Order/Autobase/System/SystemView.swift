@@ -37,7 +37,7 @@ final class SystemView {
   func info(at length: UInt64) throws -> SystemInfo {
     if length == 0 { return SystemInfo() }
     guard let info = try Self.info(at: length, bee) else {
-      throw AutobaseError.corrupt("block \(length - 1) of the system view is not an info record")
+      throw AutobaseError.corrupt("block \(length - 1) of the system log is not an info record")
     }
     return info
   }

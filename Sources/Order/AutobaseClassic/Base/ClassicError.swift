@@ -30,18 +30,20 @@ extension ClassicError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .unavailable(let key, let seq, let length):
-      "entry \(seq) of input \(key) is not available: \(length) entries are known"
-    case .malformed(let key, let seq, let reason): "block \(seq) of \(key) is not a log entry: \(reason)"
-    case .unknownFormat(let key): "the first block of \(key) is neither a classic log entry nor an oplog message"
+      "log entry \(seq) of input \(key) is not available; the known length of that input is \(length)"
+    case .malformed(let key, let seq, let reason): "block \(seq) of the log \(key) is not a valid log entry: \(reason)"
+    case .unknownFormat(let key):
+      "the first block of the log \(key) is not a log entry of either the classic or the current Autobase"
     case .truncated(let key): "input \(key) was truncated while it was being read: open a new stream"
     case .cycle(let keys):
-      "the newest entries of these inputs depend on each other in a cycle: "
+      "the newest log entries of these inputs depend on each other in a cycle: "
         + keys.map(\.description).joined(separator: ", ")
     case .notAnInput(let key): "\(key) is not an input of the base"
     case .notWritable(let key):
-      key.map { "input \($0) cannot be written here" } ?? "there is no local input: name the input to append to"
+      key.map { "input \($0) cannot be written here" }
+        ?? "the base has no local input, so you must specify the input to append to"
     case .alreadyStarted: "the base has already been started"
-    case .batchOutOfDate: "the members have changed meanwhile: begin this change again"
+    case .batchOutOfDate: "the inputs or outputs of the base have changed since this batch began: start the batch again"
     case .closed: "the base is closed"
     }
   }

@@ -41,7 +41,8 @@ final class KeyTable {
     guard pointer.offset < UInt64(list.count) else {
       throw ClassicError.malformed(
         key: key, seq: seq,
-        reason: "it points to key \(pointer.offset) of block \(pointer.seq), which has \(list.count)")
+        reason: "it refers to key \(pointer.offset) of block \(pointer.seq), but the "
+          + "key list of that block has length \(list.count)")
     }
     return list[Int(pointer.offset)]
   }
@@ -59,7 +60,8 @@ final class KeyTable {
 
   private func load(_ seq: UInt64, from source: UInt64) throws -> [Fixed32] {
     guard seq <= source else {
-      throw ClassicError.malformed(key: key, seq: source, reason: "it points to a key in block \(seq), after itself")
+      throw ClassicError.malformed(
+        key: key, seq: source, reason: "it refers to a key in block \(seq), which comes later in the log")
     }
     let list = try log.classicBlock(at: seq, of: key) { block throws(DecodingError) in try Alpha9Block.keys(of: block) }
     note(list, in: seq)

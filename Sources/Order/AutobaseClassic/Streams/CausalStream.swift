@@ -101,7 +101,9 @@ public struct CausalStream {
   private mutating func advance(_ column: Int) throws {
     guard let old = heads[column] else { preconditionFailure("a head that was passed is there") }
     if batch == column && !old.batch.isFirst {
-      guard old.seq > 0 else { throw cursors[column].input.malformed(old.seq, "its batch has no beginning") }
+      guard old.seq > 0 else {
+        throw cursors[column].input.malformed(old.seq, "its batch would begin before the start of the log")
+      }
       let head = try load(column, old.seq - 1)
       guard head.batch.index == old.batch.index - 1, head.batch.rest == old.batch.rest + 1 else {
         throw cursors[column].input.malformed(head.seq, "it does not continue its batch")

@@ -56,7 +56,7 @@ struct InputCursor {
       return head(seq, entry.value, entry.batch, clock)
     }
     let (end, isTooLarge) = seq.addingReportingOverflow(entry.batch.rest)
-    if isTooLarge { throw input.malformed(seq, "its batch has no end") }
+    if isTooLarge { throw input.malformed(seq, "the length of its batch is out of range") }
     if batchEnd?.seq != end {
       let last = try input.log.classicBlock(at: end, of: input.key)
       guard let clock = try decoder??.decode(last, at: end).clock else {

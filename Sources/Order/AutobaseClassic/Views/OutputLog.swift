@@ -55,7 +55,7 @@ public final class OutputLog {
     }
     let block = try alpha9Block(at: index)
     guard let change = block.change else {
-      throw ClassicError.malformed(key: key, seq: index, reason: "it does not say which input caused it")
+      throw ClassicError.malformed(key: key, seq: index, reason: "it does not record which input it was computed from")
     }
     var clock: [ClockEntry] = []
     clock.reserveCapacity(block.clock?.count ?? 0)

@@ -22,15 +22,19 @@ extension ViewError: CustomStringConvertible {
   /// The error as one line of text for people.
   public var description: String {
     switch self {
-    case .appendOutsideApply: "a view can only be appended to inside apply; append to an input of the base instead"
-    case .truncationOfView: "a view is truncated by its updates only"
+    case .appendOutsideApply:
+      "a view can only be appended to inside the apply function; append to an input of the base instead"
+    case .truncationOfView: "a view cannot be truncated directly; only an update of the view truncates it"
     case .incompleteBatch(let key, let sequence):
-      "the batch around log entry \(sequence) of input \(key) is not complete; fetch the rest of it and update again"
+      "the batch that contains log entry \(sequence) of input \(key) is "
+        + "incomplete; fetch the rest of the batch and update again"
     case .notAnOutput(let key):
-      "the local output \(key) is an input, or holds something other than a view; give an empty log, or one with a stored view"
+      "the log \(key) cannot be the local output, because it is an input or contains something "
+        + "other than a view; use an empty log, or a log with a stored view"
     case .outputChanged(let key):
-      "another process is writing the local output \(key); let one process at a time update it"
-    case .baseClosed: "the base of this view is gone; keep it as long as its view"
+      "another process is writing to the local output \(key); only one process at a time may update it"
+    case .baseClosed:
+      "the base of this view no longer exists; keep a reference to the base for as long as you use the view"
     }
   }
 }

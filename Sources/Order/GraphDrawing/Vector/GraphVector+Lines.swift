@@ -10,7 +10,7 @@ extension GraphVector {
     text +=
       ". Lanes: " + graph.lanes.prefix(50).map { "\(names($0.key)) (\($0.role.rawValue))" }.joined(separator: ", ")
     if graph.lanes.count > 50 { text += " and others" }
-    if graph.knowsFinal { text += ". \(final) of them have their final place." }
+    if graph.knowsFinal { text += ". \(final) of the log entries have their final place." }
     return text
   }
 

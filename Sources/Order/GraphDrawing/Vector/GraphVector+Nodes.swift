@@ -56,14 +56,14 @@ extension GraphVector {
   /// The full description of a node, shown as its tooltip.
   func tell(_ row: OrderGraph.Row) -> String {
     var parts = ["\(names.full(row.node.key)):\(row.node.length)"]
-    let finality = graph.knowsFinal ? (row.isIndexed ? ", final" : ", for now") : ""
+    let finality = graph.knowsFinal ? (row.isIndexed ? ", final" : ", not final yet") : ""
     parts.append("place \(row.index)\(finality)")
     parts.append(row.valueLength.flatMap { _ in row.preview(limit: 200) }.map { "value " + $0 } ?? "ack")
     if let length = row.valueLength, length > 0, row.value?.isEmpty != true { parts.append("\(length) bytes") }
     if row.batch > 1 { parts.append("\(row.batch - 1) more in its batch") }
     let heads = row.edges.filter { !$0.isImplied }.map(\.node)
     if !heads.isEmpty { parts.append("refers to " + names(heads)) }
-    if let yields = row.yields { parts.append("\(yields) log entries became final with it") }
+    if let yields = row.yields { parts.append("made \(yields) log entries final") }
     if row.isMerge { parts.append("joins branches of indexers") }
     if !row.votesFor.isEmpty { parts.append("votes for " + names(row.votesFor)) }
     return parts.joined(separator: "; ")

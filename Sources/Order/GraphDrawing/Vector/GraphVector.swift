@@ -73,7 +73,7 @@ public struct GraphVector {
     }
     let marks =
       graph.knowsFinal
-      ? "● indexer · ■ writer · ◆ decided on: what it has seen became final · hollow: ack · dashed: votes"
+      ? "● indexer · ■ writer · ◆ decided: all it has seen became final · hollow: no value · dashed: votes"
       : "■ log entry · hollow: no value"
     try line("<text class=\"note\" x=\"10\" y=\"\(bottom + 8)\">\(marks)</text>")
     try line("</svg>")

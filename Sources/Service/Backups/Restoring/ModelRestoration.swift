@@ -37,7 +37,8 @@ package struct ModelRestoration {
     let member = try StoreMember(directory: directory)
     guard member.isRunning else {
       throw BackupFailure(
-        .temporary, "no node runs on \(directory)", hint: "--model needs the store of a running member")
+        .temporary, "no node is running on the store \(directory)",
+        hint: "--model restores into the store of a running member, so start the node first")
     }
     let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
     let access = RegistryAccess(.store(member, client: clients.way(to: member)))
@@ -52,10 +53,13 @@ package struct ModelRestoration {
     let (table, isNewEntry) = (registry.notes, try registry.entries.get(name) == nil)
     guard try isNewEntry || !table.refs(of: name).isEmpty else {
       throw BackupFailure(
-        .refused, "the entry \(name) now names a drive without versions", hint: "delete that entry first")
+        .refused, "the registry already has an entry \(name), which points to a drive without versions",
+        hint: "delete that entry first, and then restore the model again")
     }
     if isNewEntry, let moved = try table.newName(of: name), !TrashItem.isPlace(moved), try registry.has(moved) {
-      reporter.warning("\(name) was renamed to \(moved); clients of the old name will get the restored model instead")
+      reporter.warning(
+        "the model \(name) was renamed to \(moved); clients that use the old "
+          + "name will now get the restored model instead")
     }
     try Publication.check(name, isMirror: model.isMirror, in: table)
     // Refuses a node that keeps no files.
@@ -96,7 +100,8 @@ package struct ModelRestoration {
 
   private func lock(_ log: Fixed32) throws -> LogLock? {
     try LogLock(waitingFor: log, in: store.fileFolder().store) {
-      reporter.note("waiting for a download of \(name) to end; the node gives up after a minute without data")
+      reporter.note(
+        "waiting for the node to finish downloading \(name); a download times out after a minute without data")
     }
   }
 
@@ -115,10 +120,12 @@ package struct ModelRestoration {
       let names = others.map { $0.name ?? KeyIdentifier.encode($0.key) }.sorted().joined(separator: ", ")
       guard others.allSatisfy({ $0.presence == .up }) else {
         throw BackupFailure(
-          .temporary, "only other nodes have some versions of \(name), and not all of them answer: \(names)",
-          hint: "run this again when \(here: "registry-admin status") shows them as up or silent")
+          .temporary,
+          "some versions of \(name) are stored only on other nodes (\(names)), and not all of those nodes answer",
+          hint: "run the command again when \(here: "registry-admin status") shows "
+            + "each of those nodes as either up or silent")
       }
-      reporter.note("the files of versions that only other nodes have were not checked: \(names)")
+      reporter.note("some versions are stored only on other nodes (\(names)), so their files were not checked")
     }
     return lost
   }
@@ -140,7 +147,9 @@ package struct ModelRestoration {
       let present = try table.ref(name, ref.name)
       if present == nil { moves.append(.init(ref.name, isTag: ref.isTag, from: nil, to: ref.id)) }
       guard let present, present.id != ref.id else { continue }
-      reporter.warning("\(ref.name) stays at \(present.id.short); in the snapshot it is at \(ref.id.short)")
+      reporter.warning(
+        "the branch or tag \(ref.name) keeps pointing to version \(present.id.short), "
+          + "although in the snapshot it points to \(ref.id.short)")
     }
     if try table.refs(of: name).isEmpty, !model.isMirror, !moves.contains(where: { $0.ref == ModelOperation.main }),
       model.versions.count == 1
@@ -199,7 +208,9 @@ package struct ModelRestoration {
 
   private func move(_ moves: [ModelOperation.Move]) throws {
     guard !moves.isEmpty, try !access.carryOut(.moveRefs(name: name, moves), name) else { return }
-    throw BackupFailure(.temporary, "\(name) has changed meanwhile", hint: "run the same command again")
+    throw BackupFailure(
+      .temporary, "the model \(name) was changed by another writer during the restore",
+      hint: "run the same command again")
   }
 
   /// Gives a new entry its saved type, description and owner.

@@ -21,7 +21,9 @@ package enum ModelSource {
         guard mayPass, !lost.isEmpty, (try? model.versions.forEach(model.requireFiles)) == nil else {
           return try body(model)
         }
-        reporter.warning("skipping snapshot \(snapshot.number), which needs that for \(text)")
+        reporter.warning(
+          "skipping snapshot \(snapshot.number), because restoring \(text) "
+            + "from it needs a file that is missing or damaged")
         return nil
       }
     }
@@ -43,7 +45,7 @@ package enum ModelSource {
     func lack(_ subject: String) -> BackupFailure {
       BackupFailure(
         .negative, "\(subject) version of \(text)",
-        hint: "--snapshot NUMBER names any snapshot; an id needs at least 7 digits")
+        hint: "choose a snapshot with --snapshot NUMBER; if you give a version id, give at least 7 of its digits")
     }
     switch self {
     case .snapshot(var snapshot):
@@ -61,7 +63,7 @@ package enum ModelSource {
         let own = found.filter { $0.manifest?.base == database }
         guard found.count < 2 || own.count == 1 else { throw catalog.choice(among: found) }
         if own.isEmpty, let other = found.first {
-          reporter.warning("only another database has \(text): \(other.origin)")
+          reporter.warning("the model \(text) was found only in a snapshot of another database: \(other.origin)")
         }
         lines = [own.isEmpty ? found : own]
       }

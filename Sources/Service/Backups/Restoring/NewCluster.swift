@@ -55,8 +55,9 @@ package struct NewCluster {
   private static func completeness(of store: Corestore) throws -> Completeness {
     guard let found = try Completeness(store), found.hasRecords else {
       throw BackupFailure(
-        .integrity, "the backup lacks records: its node had not fetched all of the view",
-        hint: "take another backup, or restore this one without --new-cluster beside a node that has those records")
+        .integrity, "the backup is missing records, because its node had not yet downloaded the whole view",
+        hint: "take another backup, or restore this backup without --new-cluster and "
+          + "let it connect to a node that has the missing records")
     }
     return found
   }

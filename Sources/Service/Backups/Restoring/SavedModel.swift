@@ -66,13 +66,15 @@ struct SavedModel {
     guard try !saved.version.isStored(in: store) else { return }
     throw BackupFailure(
       .integrity, "snapshot \(snapshot.number) lacks files of \(name)@\(saved.id.short)",
-      hint: "name another snapshot, or another version with --model NAME@REVISION")
+      hint: "choose another snapshot, or choose another version with --model NAME@REVISION")
   }
 
   /// Copies the files of a version into a node's store. The caller has the `LogLock` of its contents.
   func copyFiles(of version: ModelVersion, to target: Corestore) throws {
     let conflict = BackupFailure(
-      .integrity, "the drive \(KeyIdentifier.encode(version.drive)) has another history here than in the snapshot",
+      .integrity,
+      "the history of the drive \(KeyIdentifier.encode(version.drive)) in this "
+        + "store conflicts with its history in the snapshot",
       hint: "restore the snapshot into a new store, download the files from that store, and publish them again")
     guard try LogCopy(version.drive, from: store, to: target)?.copyBlocks(0..<version.list.length) == true else {
       throw conflict

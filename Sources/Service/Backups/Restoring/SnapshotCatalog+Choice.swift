@@ -10,7 +10,7 @@ extension SnapshotCatalog {
     if let number {
       let found = try Repository(path, .read, reporter).snapshots().filter { $0.number == number }
       guard found.count < 2 else {
-        throw choice(among: found, "\(path) has \(found.count) snapshots of number \(number)")
+        throw choice(among: found, "\(path) has \(found.count) snapshots with the number \(number)")
       }
       if let snapshot = found.first { return snapshot }
       throw BackupFailure(.negative, "\(path) has no snapshot \(number)", hint: listHint(path))
@@ -44,12 +44,14 @@ extension SnapshotCatalog {
       let summary = snapshot.summary
       if summary?.facts.cluster != lines[0].last?.summary?.facts.cluster {
         reporter.warning(
-          "snapshot \(snapshot.number) comes from a restored cluster; \(path) also has those of another cluster")
+          "snapshot \(snapshot.number) comes from a restored cluster, and "
+            + "\(path) also contains snapshots of another cluster")
       }
       if let later = lines[0].drop(while: { $0.path != snapshot.path }).first(where: {
         $0.summary?.time ?? 0 > summary?.time ?? 0
       }) {
-        reporter.warning("snapshot \(later.number) was made later, but has fewer signed changes")
+        reporter.warning(
+          "snapshot \(later.number) was made later, but is not used, because it has fewer signed changes")
       }
       return snapshot
     }
@@ -60,7 +62,7 @@ extension SnapshotCatalog {
     let isEmpty = readable.isEmpty && unreadable.isEmpty
     return BackupFailure(
       isEmpty ? .negative : .integrity, "\(repository.path) has no complete snapshot",
-      hints: isEmpty ? [] : ["--snapshot NUMBER restores an incomplete one"])
+      hints: isEmpty ? [] : ["pass --snapshot NUMBER to restore an incomplete snapshot"])
   }
 
   /// Any of them may be the newest, or the only one of its database.
@@ -77,7 +79,7 @@ extension SnapshotCatalog {
       databases.contains(nil)
       ? "\(newest.count) stores"
       : databases.count > 1
-        ? "\(databases.count) databases" : "\(newest.count) histories of a database, which have diverged"
+        ? "\(databases.count) databases" : "\(newest.count) diverged histories of one database"
     return Self.choice(among: newest, "\(repository.path) has snapshots of \(kind)", all: readable + unreadable)
   }
 
@@ -90,7 +92,7 @@ extension SnapshotCatalog {
       let isUnique = (all ?? found).count { $0.number == snapshot.number } == 1
       return (isUnique ? "--snapshot \(snapshot.number)" : SafeText.word(snapshot.path)) + ": " + snapshot.origin
     }
-    return BackupFailure(.refused, problem + ", so name the one to restore", hints: choices)
+    return BackupFailure(.refused, problem + ", so you must choose the snapshot to restore", hints: choices)
   }
 
   private static func listHint(_ path: String) -> String {

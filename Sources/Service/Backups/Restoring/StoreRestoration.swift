@@ -58,7 +58,8 @@ package struct StoreRestoration {
         restoration.onLoss = { [allowsDamage, reporter] file in
           if allowsDamage { return reporter.warning(repository.loss(of: file)) }
           throw BackupFailure(
-            .integrity, repository.loss(of: file), hint: "--allow-damage leaves the file out; peers can send it again")
+            .integrity, repository.loss(of: file),
+            hint: "pass --allow-damage to restore without this file; the node can download it from its peers later")
         }
       }
       return try finish(restoration, describe)
@@ -66,7 +67,7 @@ package struct StoreRestoration {
     do { return try restore(to: path) } catch let error as BackupError where isDryRun && error.isTaken {
       // Check the archive anyway, next to the place that is taken.
       _ = try restore(to: path + ".dry-run")
-      reporter.note("the archive is sound, but cannot be restored to \(path)")
+      reporter.note("the archive is intact, but cannot be restored to \(path)")
       throw error
     }
   }
@@ -133,8 +134,10 @@ package struct StoreRestoration {
       guard isForced || isDryRun else {
         throw BackupFailure(
           .refused,
-          "a new cluster needs --force: it gives up all that was written after the backup, \(Age.text(since: manifest.created))",
-          hint: "if any node is left, `registry-admin recover-quorum` there loses less")
+          "--new-cluster requires --force, because it discards everything that was written "
+            + "after the backup was made (\(Age.text(since: manifest.created)))",
+          hint: "if any node of the old cluster is left, run `registry-admin recover-quorum` "
+            + "on that node instead, which loses less data")
       }
     case .resurrect(let beyond): try checkResurrection(manifest, beyond, name)
     }
@@ -143,28 +146,31 @@ package struct StoreRestoration {
   private func checkResurrection(_ manifest: BackupManifest, _ beyond: UInt64?, _ name: (Fixed32) -> String) throws {
     guard let log = manifest.localLog else {
       guard manifest.hasSecrets else {
-        throw BackupFailure(.refused, "the backup holds no secrets, so its logs cannot be written again")
+        throw BackupFailure(
+          .refused, "the backup contains no secret keys, so the restored store could not write to its logs")
       }
       guard !isForced else { return }
       throw BackupFailure(
-        .refused, "bringing back a store needs --force",
-        hint: "give --force only if nothing will ever write to the old store again")
+        .refused, "restoring a store with --resurrect requires --force",
+        hint: "pass --force only if nothing will ever write to the old store again")
     }
     guard manifest.hasSecrets else {
       throw BackupFailure(
-        .refused, "the backup holds no secrets: the writer \(name(log.key)) cannot be brought back",
-        hint: "restore it as a new node with --as-writer")
+        .refused, "the backup contains no secret keys, so --resurrect cannot bring back the writer \(name(log.key))",
+        hint: "restore the backup as a new node with --as-writer")
     }
-    let length = "the backup has \(counted(log.length, "block")) of its log"
+    let length = "the backup has \(counted(log.length, "block")) of that log"
     let advice = [
-      "if any peer has more of its log, the next block would fork the log, which ruins it permanently",
-      "`registry-admin status --json` on each other node shows how much it has: storedLength of \(name(log.key))",
-      "it is safer to restore a new node with --as-writer, which takes the old one's place",
+      "if any peer has more of the writer's log than the backup has, the next "
+        + "write would fork the log and ruin it permanently",
+      "run `registry-admin status --json` on every other node: the storedLength of "
+        + "\(name(log.key)) is the number of blocks that the node has",
+      "it is safer to restore with --as-writer, which creates a new node that replaces the old writer",
     ]
     guard let beyond else {
       throw BackupFailure(
         .refused,
-        "bringing back a writer needs --beyond, the longest length of its log that any peer has; \(length)",
+        "--resurrect requires --beyond, with the greatest length that the writer's log has at any peer; \(length)",
         hints: advice)
     }
     guard beyond <= log.length else {
@@ -173,8 +179,9 @@ package struct StoreRestoration {
     }
     guard isForced else {
       throw BackupFailure(
-        .refused, "bringing back a writer needs --force; \(length)",
-        hints: ["give --force only after you have asked all peers, and if the old node will never run again"] + advice)
+        .refused, "--resurrect requires --force, because it could fork the writer's log; \(length)",
+        hints: ["pass --force only after you have checked all peers, and only if the old node will never run again"]
+          + advice)
     }
   }
 }

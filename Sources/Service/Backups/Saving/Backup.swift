@@ -67,7 +67,7 @@ package struct Backup {
   package func check(_ file: File, at temporaryPath: String, replacing path: String?) throws {
     let reader = try BackupReader(path: temporaryPath)
     guard reader.manifest == file.manifest else {
-      throw BackupError.unsound(detail: "the manifest differs from the one that was written")
+      throw BackupError.unsound(detail: "the manifest that was read back differs from the manifest that was written")
     }
     try reader.read()
     guard let path else { return }
@@ -82,7 +82,7 @@ package struct Backup {
     file.findings.completeness?.warnOfBackup(reporter)
     if case let missing = file.findings.missingPrograms(in: file.manifest), !missing.isEmpty {
       reporter.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
-      reporter.hint("it takes the regular files of \(directory)/programs, and no links")
+      reporter.hint("a backup includes only regular files from \(directory)/programs, and skips links")
     }
     file.findings.warn(of: "backup", reporter)
     guard let path else { return }
@@ -111,14 +111,15 @@ package struct Backup {
     let place = WorkPlace(store: directory, target: target)
     var (folder, tried) = (place.folder(for: byteCount), Set<String>())
     while true {
-      let hint = "set TMPDIR to a folder of a local disk with more than \(sizeText(byteCount)) free"
+      let hint = "set TMPDIR to a folder on a local disk with more than \(sizeText(byteCount)) free"
       do {
         return try body(
           BackupWriter(
             store, directory: directory, temporaryFolder: folder, hasSecrets: hasSecrets, salvages: allowsDamage))
       } catch let error as StoreError where folder == target && error.fullPath == nil {
         throw BackupFailure(
-          .localIO, "only \(folder) has room for a temporary copy of the database, which failed there: \(error)",
+          .localIO,
+          "cannot make a temporary copy of the database in \(folder), the only folder with enough space: \(error)",
           hint: hint)
       } catch {
         guard let path = error.fullPath, WorkPlace.isCopy(path, in: folder) else { throw error }
@@ -154,7 +155,7 @@ package struct Backup {
     guard let place = Folder.resolved(path) ?? Folder.resolved(Folder.parent(of: path)),
       let own = Folder.resolved(directory), (place + "/").hasPrefix(own + "/")
     else { return nil }
-    return "\(path) is inside the store, and would be lost with it"
+    return "\(path) is inside the store, so the backup would be lost together with the store"
   }
 
   /// - Parameter paths: the backup, after those of its folders that could keep others out.
@@ -164,8 +165,12 @@ package struct Backup {
       return stat(path, &status) == 0 && status.st_mode & 0o044 != 0
     }
     guard hasSecrets, let first = paths.first, paths.allSatisfy(isOpen) else { return }
-    reporter.warning("the file system of \(first) does not keep the secrets private: other users may read them")
-    reporter.hint("mount that file system for one user alone, as with umask=077, or back up without secrets")
+    reporter.warning(
+      "the file system of \(first) does not keep files private, so other "
+        + "users may be able to read the secrets in the backup")
+    reporter.hint(
+      "mount that file system so that only one user can read it (for "
+        + "example with umask=077), or back up without secrets")
   }
 }
 

@@ -52,13 +52,15 @@ package struct BackupFindings {
     if let staleness { reporter.warning("the \(subject) may be stale: \(staleness.rawValue)") }
     if let first = lackingDrives.first {
       reporter.warning(
-        "the \(subject) lacks files of \(counted(lackingDrives.count, "drive")) without versions, such as \(first)")
+        "the \(subject) is missing files of \(counted(lackingDrives.count, "unversioned drive")), such as \(first)")
     }
     guard let first = outside.first else { return }
     let size = sizeText(outside.reduce(0) { $0 + $1.byteCount })
     let count = outside.count == 1 ? "a file" : "\(outside.count) files"
     reporter.warning(
-      "\(size) of drives are not in the backup: they are in \(count) outside of the store, such as \(first.path)")
-    reporter.hint("save these files, too; then `hc-drive get --in-place` finds them for a restored store")
+      "\(size) of drive data is not in the backup, because it is kept in "
+        + "\(count) outside the store, such as \(first.path)")
+    reporter.hint(
+      "back up these files separately; after a restore, `hc-drive get --in-place` lets the store use them again")
   }
 }

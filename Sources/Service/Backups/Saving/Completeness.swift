@@ -67,16 +67,19 @@ package struct Completeness {
   package func warnOfFiles(in subject: String, _ reporter: any BackupReporter) {
     guard !lacking.isEmpty else { return }
     let examples = Self.examples(lacking)
-    reporter.warning("\(subject) lacks files of \(lacking.count) of \(counted(versionCount, "version")): \(examples)")
+    reporter.warning(
+      "\(subject) is missing files for \(lacking.count) of \(counted(versionCount, "model version")): \(examples)")
   }
 
   func warnOfBackup(_ reporter: any BackupReporter) {
     warnOfFiles(in: "the backup", reporter)
     if !lacking.isEmpty {
-      reporter.hint("a node with --drives and without --keep has all files, once it has fetched them")
+      reporter.hint(
+        "to include all files, back up a node that runs with --drives and "
+          + "without --keep, after it has finished downloading them")
     }
     guard !hasRecords else { return }
-    reporter.warning("the backup lacks records, so a node that is restored from it needs a peer that has them")
-    reporter.hint("back up again when \(here: "registry-admin status --wait-synced") has returned")
+    reporter.warning("the backup is missing records, so a node that is restored from it must download them from a peer")
+    reporter.hint("wait until \(here: "registry-admin status --wait-synced") returns, and then back up again")
   }
 }

@@ -17,8 +17,11 @@ struct Predecessor {
     do {
       guard let loss = try loss(by: new.manifest, new.findings.completeness, new.findings.programs) else { return }
       throw BackupFailure(
-        .refused, "\(path) is not replaced: the new backup lacks \(loss)",
-        hints: ["name another file, or back up a node that has everything", "--force replaces it anyway"])
+        .refused, "the old backup \(path) was not replaced, because the new backup lacks \(loss)",
+        hints: [
+          "write the backup to another file, or back up a node that has all the data",
+          "pass --force to replace the old backup anyway",
+        ])
     } catch let error as BackupError {
       switch error {
       // Nothing can be restored from it.
@@ -32,12 +35,13 @@ struct Predecessor {
     let reader = try BackupReader(path: path)
     let old = reader.manifest
     guard old.base != nil else { return nil }
-    guard old.base == new.base else { return "its registry, which is not in this store" }
+    guard old.base == new.base else { return "the old backup's registry, which is not in this store" }
     if let name = programs.first(where: { old.programs.contains($0) && !new.programs.contains($0) }) {
-      return "its program \(name)"
+      return "the program \(name)"
     }
     if old.hasSecrets, !new.hasSecrets {
-      reporter.warning("\(path) had secrets, and the new backup has none; --with-secrets adds them")
+      reporter.warning(
+        "the old backup \(path) contained secrets, but the new backup does not; pass --with-secrets to include them")
     }
     let lengths = Dictionary(new.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max)
     let drives = (try? store.read { try Completeness.lackingDrives(among: old.logs.map(\.key), in: store) }) ?? []
@@ -50,12 +54,12 @@ struct Predecessor {
       if let before = try Completeness(saved), before.hasRecords,
         completeness?.hasRecords != true || completeness?.signedLength ?? 0 < before.signedLength
       {
-        return "some of its records"
+        return "some of the old backup's records"
       }
       let files = Set(old.contents.map(\.name)).subtracting(new.contents.map(\.name))
       let lost = try completeness?.lacking(storedIn: saved, orAmong: files) ?? []
-      guard lost.isEmpty else { return "its files of \(Completeness.examples(lost))" }
-      return drives.first { Completeness.isWhole($0.key, in: saved) }.map { "its files of \($0.name)" }
+      guard lost.isEmpty else { return "the files of \(Completeness.examples(lost))" }
+      return drives.first { Completeness.isWhole($0.key, in: saved) }.map { "the files of \($0.name)" }
     }
   }
 }

@@ -51,7 +51,8 @@ final class BlockLender {
       _ = try unswept.releaseSpace(mayTakeLong: false)
     } catch {
       let count = fetched.values.joined().reduce(0) { $0 + $1.count }
-      reporter.warning("up to \(counted(count, "block")) that the node has fetched may stay in its store: \(error)")
+      reporter.warning(
+        "could not remove up to \(counted(count, "block")) that the node downloaded only for this backup: \(error)")
     }
   }
 

@@ -50,7 +50,9 @@ package struct SnapshotCatalog {
     }
     isUncertain = fullPath != nil
     guard let fullPath else { return }
-    reporter.warning("diverged histories may go unnoticed, since \(fullPath) has no room for a database")
+    reporter.warning(
+      "cannot check whether the snapshots' histories have diverged, because "
+        + "\(fullPath) has no space to unpack a database")
     reporter.hint("set TMPDIR to a folder with more free space")
   }
 

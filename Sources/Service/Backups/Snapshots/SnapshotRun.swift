@@ -51,14 +51,16 @@ package final class SnapshotRun {
     draft.findings.warn(of: "snapshot", reporter)
     let lacksDrives = !draft.findings.lackingDrives.isEmpty
     if lacksDrives, age != nil {
-      reporter.warning("nothing is thinned, since an older snapshot may have the last copy of missing files")
+      reporter.warning(
+        "no old snapshots were deleted, because they may hold the last copy of files that the new snapshot is missing")
     }
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
-      let text = "this database is new, and \(Folder.absolute(path)) has the snapshots of another one (\(other.origin))"
+      let text =
+        "this database is new, but \(Folder.absolute(path)) contains snapshots of another database (\(other.origin))"
       let remedy =
-        "if this node should have those records, restore them; otherwise move those snapshots away and back up again, "
-        + "or give the folder up with `registry-admin backup --discontinue`"
+        "if this node should have the records in those snapshots, restore them; otherwise move the snapshots "
+        + "away and back up again, or stop using the folder with `registry-admin backup --discontinue`"
       reporter.warning(text)
       reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
       entry.notice = text + ": " + remedy
@@ -77,7 +79,7 @@ package final class SnapshotRun {
     let isThinned = thinned != nil
     let left = try repository.snapshots().filter { $0.isDamaged && ($0.manifest != nil || !isThinned) }
     guard let first = left.first else { return }
-    reporter.warning("the backup could not mend \(counted(left.count, "earlier snapshot")): \(first.condition)")
+    reporter.warning("the backup could not repair \(counted(left.count, "earlier snapshot")): \(first.condition)")
     reporter.hint(
       "replace \(first.lostFiles.first?.name ?? first.name) from a copy of the folder, or remove \(first.path)")
   }
@@ -91,10 +93,10 @@ package final class SnapshotRun {
     let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
     let remedy =
       Room.isTight(directory)
-      ? "free some space in \(directory), through which the node fetches the missing files"
-      : "back up again while this node runs, and reaches a peer that has the missing files"
+      ? "free some space in \(directory), because the node downloads the missing files into its store to back them up"
+      : "back up again while this node is running and connected to a peer that has the missing files"
     throw BackupFailure(
-      draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) is kept, but \(flaw)",
+      draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) was saved, but it \(flaw)",
       hints: lacksFiles ? [remedy] : [])
   }
 
@@ -112,8 +114,11 @@ package final class SnapshotRun {
       }
       return nil
     }
-    let text = "no disk is mounted at \(entry.mountPoint) any more, so the snapshots of \(path) go to the disk beneath"
-    let remedy = "mount it; if it is gone for good, run `registry-admin backup --discontinue`, and back up again"
+    let text =
+      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots in "
+      + "\(path) are written to the file system under that mount point"
+    let remedy =
+      "mount the disk; if it is permanently gone, run `registry-admin backup --discontinue`, and then back up again"
     reporter.warning(text)
     reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
     return text + ": " + remedy
@@ -129,7 +134,8 @@ package final class SnapshotRun {
     do { return try body() } catch  where isFull(path, backup, after: error) {
       throw BackupFailure(
         .localIO, "the disk of \(path) is full, so no snapshot was added",
-        hint: "`registry-admin snapshots thin --keep-within 7d \(SafeText.word(path))` keeps only the last week")
+        hint: "`registry-admin snapshots thin --keep-within 7d \(SafeText.word(path))` "
+          + "frees space by keeping only the last week of snapshots")
     }
   }
 }

@@ -32,7 +32,11 @@ extension StoredSnapshot {
 
   package func warnOfFlaws(_ reporter: any BackupReporter) {
     if flaw != nil, manifest != nil { reporter.warning(condition) }
-    if isStale { reporter.warning("snapshot \(number) may be stale: no majority confirmed its state") }
+    if isStale {
+      reporter.warning(
+        "snapshot \(number) may be stale: when it was made, no majority of the "
+          + "indexers confirmed that its node was up to date")
+    }
   }
 }
 

@@ -74,7 +74,7 @@ package struct Thinning {
   package func requireSuccess() throws {
     guard let unreadable else { return }
     throw BackupFailure(
-      .integrity, "no large file is deleted while \(unreadable.condition)",
+      .integrity, "unused large files were not deleted from the repository, because \(unreadable.condition)",
       hint: "replace \(unreadable.path) from a copy of the repository, or remove it")
   }
 }
