@@ -67,7 +67,7 @@ public struct RegistryMethod: Sendable {
   /// Why a node refuses a text as the name, type or owner of an entry; nil when it does not.
   package static func excess(_ field: String, _ text: String?) -> String? {
     guard let count = text?.utf8.count, count > maximumNameSize else { return nil }
-    return "\(field) has \(count) bytes, more than \(maximumNameSize)"
+    return "\(field) has \(count) bytes, but the limit is \(maximumNameSize)"
   }
 
   /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.

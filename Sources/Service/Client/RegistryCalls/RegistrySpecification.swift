@@ -76,16 +76,19 @@ extension Definition {
     let next = try Definition(description.extending(RegistrySpecification.parts), after: self)
     let added = next.methodNames.filter { method($0) == nil }
     if let name = added.first(where: { RegistryMethod.named($0) != nil || $0 == ModelOperation.method }) {
-      throw DescriptionError(.invalid, "it would have a method \(name), as every registry has: choose another name")
+      throw DescriptionError(
+        .invalid, "the schema would add the method \(name), which is built into every registry: choose another name")
     }
     // The change feed uses these collection names for versions and branches.
     if let name = ["version", "ref"].first(where: { next.collection($0) != nil }) {
-      throw DescriptionError(.invalid, "the changes of every registry have a collection \(name): choose another name")
+      throw DescriptionError(
+        .invalid, "the collection name \(name) is reserved for the change feed of a registry: choose another name")
     }
     // Tools know the built-in indexes by their short names, too.
     for entry in next.database.definition.entries.dropFirst(Self.registry.database.definition.entries.count) {
       guard let index = RecordCollection.entries.index(entry.name) else { continue }
-      throw DescriptionError(.invalid, "in every registry, \(entry.name) means \(index.name): choose another name")
+      throw DescriptionError(
+        .invalid, "the name \(entry.name) is reserved for the registry's index \(index.name): choose another name")
     }
     return next
   }

@@ -55,5 +55,5 @@ extension DatabaseAccess {
 
 extension RPCError {
   fileprivate static let membersUnknown = requestFailed(
-    Cause("The node has not got the list of members yet", code: FailureCode.catchingUp.rawValue))
+    Cause("The node has not yet received the list of members", code: FailureCode.catchingUp.rawValue))
 }

@@ -56,7 +56,7 @@ struct RecordDecoder: Decoder {
         return RecordDecoder(json, as: shape.member(key.stringValue), at: codingPath + [key])
       }
       throw RecordError(
-        "there is no such field; there are: \(object.keys.joined(separator: ", "))", at: codingPath + [key])
+        "there is no such field; the fields are: \(object.keys.joined(separator: ", "))", at: codingPath + [key])
     }
 
     func contains(_ key: Key) -> Bool { object[key.stringValue] != nil }

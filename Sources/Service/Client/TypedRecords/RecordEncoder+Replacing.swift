@@ -59,7 +59,7 @@ extension RecordEncoder {
 
   private var loss: RecordError {
     RecordError(
-      "its items have fields that the type lacks, and it is not clear to which of the new items they belong",
+      "the stored items have fields that the Swift type lacks, and these fields cannot be matched to the new items",
       at: codingPath)
   }
 }

@@ -66,7 +66,7 @@ extension Records {
         } else if add[name] == nil {
           object.put(.object(JSONObject(words)), at: [PatchSection.conditions.rawValue, name])
         } else {
-          throw Self.badRequest("\(name): add is for a field of uint, int or float64")
+          throw Self.badRequest("\(name): the operation add works only on a field of type uint, int or float64")
         }
       }
       return JSON.object(object)

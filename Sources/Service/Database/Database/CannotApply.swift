@@ -8,7 +8,8 @@ package enum CannotApply: Error, Sendable, Hashable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .schema(let cause): "this version cannot read the schema of the database (\(cause)); upgrade it"
+    case .schema(let cause):
+      "this version of hypertools cannot read the schema of the database (\(cause)); upgrade hypertools"
     case .program(let text): text
     }
   }

@@ -210,7 +210,7 @@ package struct DatabaseRule {
         let holder = try Change(.delete, collection, view.database().get(index.fullName, record) ?? record).target()
         let key = [.string(index.fullName)] + index.key.map { $0.value(in: record).asKey }
         guard try holder == change.target() || changed.contains(holder), taken.insert(key).inserted else {
-          throw try refusal(.notUnique, "is not alone in \(index.name)")
+          throw try refusal(.notUnique, "duplicates another record in the index \(index.name)")
         }
       }
     }

@@ -71,12 +71,12 @@ extension OperationPrograms {
       let answer = try answer(request, by: program, of: definition) { name, key in
         count += 1
         // A program that never stops asking would stop all members.
-        guard count <= 10_000 else { throw FormError("it has asked for more than 10000 records") }
+        guard count <= 10_000 else { throw FormError("the program has asked for more than 10000 records") }
         let collection = try definition.collection(named: name)
         return try view.get(collection, collection.key(key)).map { try collection.json($0) } ?? .null
       }
       if let text = answer.refusal { throw WriteRefusal(.refused, text) }
-      if answer["refuse"] != nil { throw FormError("a refusal must be a text of 1 to 1024 bytes") }
+      if answer["refuse"] != nil { throw FormError("the field refuse must be a string of 1 to 1024 bytes") }
       guard program.replyType != nil, var rest = answer.object, let reply = rest["reply"] else {
         return ProgramAnswer(changes: try definition.changes(answer, nil), reply: nil)
       }

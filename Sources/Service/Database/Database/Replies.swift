@@ -90,7 +90,7 @@ extension Definition {
     let bytes: [UInt8]
     do { bytes = try types.stored(reply, type).bytes } catch { throw error.inside("reply") }
     guard bytes.count <= Replies.maximumSize else {
-      throw FormError("the reply has \(bytes.count) bytes, more than \(Replies.maximumSize)")
+      throw FormError("the reply has \(bytes.count) bytes, but the limit is \(Replies.maximumSize)")
     }
     return prefixed(program.id, bytes)
   }

@@ -85,13 +85,15 @@ extension Definition {
   /// - Parameter stamp: nil for a program, which neither patches nor leaves fields to the node.
   package func changes(_ json: JSON, _ stamp: Stamp?) throws(FormError) -> [Change] {
     let known = ["changes"] + (stamp != nil && json[WrittenRecords.flag] != .none ? [WrittenRecords.flag] : [])
-    guard let items = try json.members(known)["changes"]?.array else { throw FormError("changes is not a list") }
+    guard let items = try json.members(known)["changes"]?.array else {
+      throw FormError("the field changes must be a list")
+    }
     var changes: [Change] = []
     for (index, item) in items.enumerated() {
       do { changes.append(try change(item, stamp)) } catch { throw error.inside("changes[\(index)]") }
     }
     if let index = try? Change.repetition(in: changes) {
-      throw FormError("an earlier change is about the same record").inside("changes[\(index)]")
+      throw FormError("an earlier change in this write affects the same record").inside("changes[\(index)]")
     }
     return changes
   }
@@ -108,7 +110,7 @@ extension Definition {
     guard let read = try json.read("ifUnchanged", collection.record) else { return change }
     guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }
     guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
-      throw FormError("its key differs from that of the \(member)").inside("ifUnchanged")
+      throw FormError("the key of this record must equal the key in the field \(member)").inside("ifUnchanged")
     }
     change.condition = .unchanged(read)
     return change
@@ -117,7 +119,8 @@ extension Definition {
   package func collection(named name: JSON?) throws(FormError) -> RecordCollection {
     if let found = name?.string.flatMap({ collection($0) }) { return found }
     throw FormError(
-      "there is no collection \(name ?? .null); there are: \(collections.map(\.name).joined(separator: ", "))")
+      "there is no collection \(name ?? .null); the collections are: "
+        + "\(collections.map(\.name).joined(separator: ", "))")
   }
 }
 

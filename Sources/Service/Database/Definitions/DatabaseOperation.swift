@@ -203,7 +203,9 @@ extension Definition {
     }
     var changes: [Change] = []
     for _ in 0..<(try reader.count(minimumSize: 3)) {
-      guard var change = try change(reader.buffer()) else { throw DecodingError.invalid("Not a put or a delete") }
+      guard var change = try change(reader.buffer()) else {
+        throw DecodingError.invalid("A change must be a put or a delete")
+      }
       switch try reader.uint() {
       case 0: break
       case 1: change.condition = .absent
@@ -228,7 +230,9 @@ extension Definition {
       }
       changes.append(change)
     }
-    guard try Change.repetition(in: changes) == nil else { throw DecodingError.invalid("Two changes of one record") }
+    guard try Change.repetition(in: changes) == nil else {
+      throw DecodingError.invalid("A write has two changes of the same record")
+    }
     return changes
   }
 

@@ -64,7 +64,8 @@ package final class Definition: Sendable {
     guard Self.formats.contains(json["format"] ?? .null), let name = json["name"]?.string,
       let version = json["version"]?.integer
     else {
-      throw DescriptionError(.incompatible, "its format is \(json["format"] ?? .null), not 1 or 2")
+      throw DescriptionError(
+        .incompatible, "the schema has format \(json["format"] ?? .null), but only formats 1 and 2 are supported")
     }
     (self.text, hash, self.name, isRegistry) = (text, Blake2b.hash(text), name, version == 0)
     self.version = Int(version == 0 ? json["extension"]?.integer ?? 0 : version)
@@ -95,7 +96,7 @@ package final class Definition: Sendable {
       let found = try operation(short)
       guard let program = item["program"]?.string, !program.contains("/"), let version = item["version"]?.unsigned
       else {
-        throw DispatchError("the program of \(short) has no valid name and version")
+        throw DispatchError("the program of the operation \(short) has no valid name and version")
       }
       let replyType = item["replyType"]?.string
       _ = try replyType.map(types.encoding)
@@ -130,7 +131,8 @@ package final class Definition: Sendable {
     let text = try DefinitionBuilder(description, after: previous).text()
     guard text.count <= Self.maximumSize else {
       throw DescriptionError(
-        .invalid, "\(description.name): its schema would have \(text.count) bytes, more than \(Self.maximumSize)")
+        .invalid, "\(description.name): the schema would have \(text.count) bytes, but the limit is \(Self.maximumSize)"
+      )
     }
     try self.init(text: text)
   }

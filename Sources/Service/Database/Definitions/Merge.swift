@@ -54,7 +54,7 @@ extension SchemaTypes {
         } else if !stored.isAbsent {
           given[field.name] = stored[field.name]
         } else if field.required == true {
-          throw Change.Misfit(cause: "would have a \(type) without its \(field.name)")
+          throw Change.Misfit(cause: "would have a \(type) without the required field \(field.name)")
         }
       }
       return .object(given)

@@ -33,7 +33,7 @@ extension Definition {
   /// Refuses a new operation that no caller could reach.
   package func requireCallable(after previous: Definition?) throws(DescriptionError) {
     for name in programs.map(\.operation) where NodeMethod(rawValue: name) != nil && previous?.method(name) == nil {
-      throw DescriptionError(.invalid, "the operation \(name): the name belongs to the methods that every node has")
+      throw DescriptionError(.invalid, "the operation \(name): the name is reserved for the built-in methods of a node")
     }
   }
 }

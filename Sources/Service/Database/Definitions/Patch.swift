@@ -79,11 +79,13 @@ extension RecordCollection {
       if let condition = conditions?[field.name] {
         guard let words = condition.object, words.count > 0,
           words.keys.allSatisfy({ Criterion.Comparison(rawValue: $0) != nil })
-        else { throw FormError("a condition is like {\"eq\": VALUE}").inside(field.name) }
+        else { throw FormError("expected a condition like {\"eq\": VALUE}").inside(field.name) }
         for (word, value) in words { steps.append(try step(word, value, at: position, blank)) }
       }
       if let member = merged?[field.name] {
-        guard given[field.name] == .none else { throw FormError("the patch has it twice").inside(field.name) }
+        guard given[field.name] == .none else {
+          throw FormError("the patch changes this field twice").inside(field.name)
+        }
         if let parts = types.mergeParts(member, of: field) {
           values[field.name] = parts.values
           steps.append(PatchStep(action: .merge, position: position, operand: Value(parts.mask)))
@@ -101,7 +103,7 @@ extension RecordCollection {
     if steps.isEmpty, merged != nil, let position = members.firstIndex(where: { keys[$0.name] != .none }) {
       steps = [try step("eq", keys[names[position]] ?? .null, at: position, blank)]
     }
-    guard !steps.isEmpty else { throw FormError("the patch names no field other than the key") }
+    guard !steps.isEmpty else { throw FormError("the patch must contain at least one field besides the key") }
     var change = Change(.patch, self, try record(.object(values)))
     change.steps = steps.sorted { ($0.position, $0.action.number) < ($1.position, $1.action.number) }
     return change
@@ -122,18 +124,19 @@ extension RecordCollection {
     case "set": return PatchStep(action: .set, position: position, operand: .null)
     case "add":
       guard allows(.add, at: position), let amount = value.double else {
-        throw FormError("add takes a number, for a field of uint, int or float64").inside(name)
+        throw FormError("the operation add requires a number, and works only on a field of type uint, int or float64")
+          .inside(name)
       }
       action = amount < 0 ? .subtract : .add
       operand[name] = value.integer.map { JSON.integer(Int64(clamping: $0.magnitude)) } ?? JSON.double(abs(amount))
     default:
       guard let comparison = Criterion.Comparison(rawValue: word) else {
-        throw FormError("there is no \(word); there are: set, add, eq, ne, lt, lte, gt, gte").inside(name)
+        throw FormError("unknown operator \(word); the operators are: set, add, eq, ne, lt, lte, gt, gte").inside(name)
       }
       action = .require(comparison)
       operand[name] = value
       guard allowsInMergeEdit(action, at: position) else {
-        throw FormError("a field of this type has only the conditions eq and ne").inside(name)
+        throw FormError("a field of this type supports only the conditions eq and ne").inside(name)
       }
     }
     return PatchStep(action: action, position: position, operand: try record(.object(operand)))
@@ -214,14 +217,16 @@ extension Change {
           type == "uint"
           ? 0...0x1p53 - 1
           : type == "int" ? 1 - 0x1p52...0x1p52 - 1 : -.greatestFiniteMagnitude...(.greatestFiniteMagnitude)
-        guard range.contains(sum) else { throw Misfit(cause: "would have a \(name) that \(type) cannot hold") }
+        guard range.contains(sum) else {
+          throw Misfit(cause: "would have a value of \(name) that is out of range for \(type)")
+        }
         record[name] = .number(sum == 0 ? 0 : sum)
       case .require: break
       }
     }
     // Patches of several nodes could make a record that no block holds, which would stop all members.
     guard (try? collection.bytes(.object(record)).count) ?? .max <= Self.maximumPatchedSize else {
-      throw Misfit(cause: "would have more than 1 MiB")
+      throw Misfit(cause: "would be larger than 1 MiB")
     }
     return .object(record)
   }
@@ -238,9 +243,11 @@ extension Change {
       if comparison == .eq ? isEqual : !isEqual && !stored[name].isAbsent { return }
     }
     switch comparison {
-    case .eq: throw Misfit(cause: "has another \(name)")
+    case .eq: throw Misfit(cause: "has a different value of \(name)")
     case .ne:
-      throw Misfit(cause: stored[name].isAbsent ? "has no \(name) to compare" : "has the \(name) that ne excludes")
+      throw Misfit(
+        cause: stored[name].isAbsent
+          ? "has no \(name) to compare" : "has the value of \(name) that the condition ne excludes")
     default:
       // The field and the comparison identify the condition, too, if its value is long or has no JSON.
       let limit = (try? collection.json(step.operand))?[name]?.text() ?? ""

@@ -95,7 +95,7 @@ package final class RecordCollection: Sendable {
 
   package func field(_ path: String) throws(FormError) -> Field {
     if let found = fields.first(where: { $0.path.isExactly(path) }) { return found }
-    throw FormError("there is no field \(path); there are: \(fields.map(\.path).joined(separator: ", "))")
+    throw FormError("there is no field \(path); the fields are: \(fields.map(\.path).joined(separator: ", "))")
   }
 
   /// The index with a name. The name of the collection may be left out: `by-type` for `entry-by-type`.
@@ -139,7 +139,7 @@ package final class RecordCollection: Sendable {
     for field in key where field.value(in: record).keySize == 0 { return ("\(name) has no \(field.path)", false) }
     for field in key + indexes.flatMap(\.key) {
       guard let size = field.value(in: record).keySize, size > Self.maximumKeySize else { continue }
-      return ("\(name)'s \(field.path) has \(size) bytes, more than \(Self.maximumKeySize)", true)
+      return ("\(name)'s \(field.path) has \(size) bytes, but the limit is \(Self.maximumKeySize)", true)
     }
     return nil
   }
@@ -178,7 +178,7 @@ extension JSON {
   package func members(_ known: [String]) throws(FormError) -> JSONObject {
     guard let object else { throw FormError("expected an object with \(known.joined(separator: ", "))") }
     guard let unknown = object.keys.first(where: { !known.containsExactly($0) }) else { return object }
-    throw FormError("there is no field \(unknown); there are: \(known.joined(separator: ", "))")
+    throw FormError("there is no field \(unknown); the fields are: \(known.joined(separator: ", "))")
   }
 
   /// Reads a member, and names it in errors; nil when it is missing or null.

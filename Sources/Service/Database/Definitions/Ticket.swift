@@ -68,10 +68,10 @@ package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible 
       switch code {
       case _ where stored == Self.conflictHasEnded.stored: "The conflict has already been repaired or dismissed"
       case .conditionFailed: "The condition of \(change) does not hold"
-      case .notUnique: "The record of \(change) has the key of another one in a unique index"
-      case .staleSchema: "Another change of the schema came first"
+      case .notUnique: "The record of \(change) has the same key as another record in a unique index"
+      case .staleSchema: "The schema was changed by another write in the meantime"
       case .refused: "The program refuses: \(detail ?? "")"
-      case .badAnswer: "The answer of the program does not fit the schema"
+      case .badAnswer: "The answer of the operation's program does not match the schema"
       }
     return cause.map { "\(text): \($0)" } ?? text
   }

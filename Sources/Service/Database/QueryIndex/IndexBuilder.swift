@@ -14,7 +14,7 @@ import SystemPackage
 /// and each row is written a few times.
 package final class IndexBuilder {
   package struct NoRoom: Error, CustomStringConvertible {
-    package var description: String { "the disk has no room to spare" }
+    package var description: String { "the disk has too little free space" }
   }
 
   /// A new run needs this many blocks. The ``IndexTip`` covers fewer.

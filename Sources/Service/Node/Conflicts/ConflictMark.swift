@@ -118,7 +118,7 @@ extension ConflictMark: CompactCodable {
     id = try reader.value()
     position = try ConflictPosition(viewLength: reader.uint(), entryCount: reader.uint())
     record = Int(clamping: try reader.uint())
-    guard let verdict = Verdict(rawValue: try reader.uint()) else { throw .invalid("Not a verdict on a conflict") }
+    guard let verdict = Verdict(rawValue: try reader.uint()) else { throw .invalid("Invalid verdict on a conflict") }
     self.verdict = verdict
     let hasWinner = try reader.uint() == 1
     loser = try Write(place: reader.uint(), number: Int(clamping: reader.uint()))

@@ -18,7 +18,7 @@ extension DatabaseNode {
   public func invite(lifetime: Duration = .seconds(86_400), votes: Bool = true) async throws -> String {
     guard lifetime >= .milliseconds(1), let milliseconds = UInt64(exactly: (lifetime / .milliseconds(1)).rounded()),
       milliseconds < 1 << 52
-    else { throw RPCError(.refused("An invitation cannot last for \(lifetime)", .badRequest)) }
+    else { throw RPCError(.refused("The lifetime \(lifetime) is not valid for an invitation", .badRequest)) }
     let token = Shared("")
     try await change("invite") { [host] batch in
       try batch.refreshMembers()
@@ -27,7 +27,7 @@ extension DatabaseNode {
       guard try host.node.isWriter() else { throw RegistryFailure(AutobaseError.notWritable) }
       guard let live = try host.status().live, live.canBeReached else {
         throw RegistryFailure.refused(
-          "The node has no address at which a new node could reach it: listen on TCP", .refused)
+          "This node has no address at which a new node could reach it; make it listen on a TCP address", .refused)
       }
       let made = try host.node.invite(through: live, lifetime: milliseconds, isPlain: !votes).0.token
       token.value.withLock { $0 = made }
@@ -45,7 +45,7 @@ extension DatabaseNode {
       else { return }
       var change: SchemaChange
       do { change = try SchemaChange(description, after: present) } catch {
-        throw StartError(description: "the schema cannot be changed like that: \(error)")
+        throw StartError(description: "cannot change the schema: \(error)")
       }
       if let operation = change.operation {
         // Schemas only grow, so a start that has nothing to add needs no fresh read.
@@ -76,7 +76,7 @@ extension DatabaseNode {
       }
     }
     guard text.isEmpty else {
-      throw StartError(description: "the schema names operations that not every member has yet: \(text)")
+      throw StartError(description: "some members lack programs for the operations of the schema: \(text)")
     }
   }
 

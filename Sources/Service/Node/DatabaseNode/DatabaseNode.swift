@@ -98,8 +98,9 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     {
       let rest =
         mismatch.isOtherDatabase
-        ? ", not the database of the schema"
-        : " with another schema; set migrates, or run `registry-admin schema set`"
+        ? ", which is not the database that the schema describes"
+        : " with a different schema; to change the schema, set the option "
+          + "migrates, or run `registry-admin schema set`"
       throw StartError(description: "the store holds \(mismatch.found.name)\(rest)")
     }
   }
@@ -138,7 +139,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     (configuration.addresses, configuration.peers) = (options.listen, options.peers)
     configuration.rights = Rights(RegistryRights(unnamedWriters: .none, writers: options.writers))
     if let text = options.name {
-      guard let name = NodeName(text) else { throw StartError(description: "a node cannot be called \(text)") }
+      guard let name = NodeName(text) else { throw StartError(description: "\(text) is not a valid name for a node") }
       configuration.driver.name = name
     }
     try prepareStore(options, setup)

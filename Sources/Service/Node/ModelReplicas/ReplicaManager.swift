@@ -283,7 +283,9 @@ package final class ReplicaManager {
   }
 
   private func repair(_ drive: Fixed32) {
-    onNotice("My replica of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
+    onNotice(
+      "This node's replica of the drive \(KeyIdentifier.encode(drive)) is damaged, and is being downloaded again",
+      "copy-damaged")
     onDamage()
     replicas?.recheck(drive)
     replan()
@@ -336,7 +338,7 @@ package final class ReplicaManager {
     }
     let replicas = try LocalReplicas(sharing, logs)
     replicas.onChange = { [unowned self] task, state in
-      if case .failed(let cause) = state { onNotice("I cannot keep \(task.text): \(cause)", "copy-failed") }
+      if case .failed(let cause) = state { onNotice("Cannot keep a replica of \(task.text): \(cause)", "copy-failed") }
       mainDriveSync.pending.insert(task.drive)
       replan()
     }
@@ -430,7 +432,7 @@ package final class ReplicaManager {
     self.now = now
     if method == .uses { return isOfStore ? .success(noteUses(request)) : .failure(.unknownMethod(method.rawValue)) }
     guard keepsFiles || method == .ages || isOfStore && method == .lendBlocks else {
-      return .failure(.refused("The node keeps no files: it runs without --drives", .noDrives))
+      return .failure(.refused("The node stores no files, because it runs without --drives", .noDrives))
     }
     var reader = Reader(request.span.bytes)
     let question: () throws -> (reply: [UInt8], isOpen: Bool)

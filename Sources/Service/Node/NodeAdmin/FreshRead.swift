@@ -11,8 +11,8 @@ package enum FreshRead {
   package enum Obstacle: String {
     case nodeStopped = "no node runs on this store"
     case nodeSilent = "the running node does not answer"
-    case noMajority = "no majority of the indexers has confirmed it"
-    case unsupported = "JavaScript nodes and earlier releases cannot confirm it"
+    case noMajority = "a majority of the indexers has not confirmed that the node is up to date"
+    case unsupported = "JavaScript nodes and earlier releases cannot confirm that the node is up to date"
   }
 
   /// - Parameters:

@@ -38,7 +38,8 @@ package enum Refounding {
     try node.appendVote(as: .repair)
     try node.base.storeChain()
     guard node.base.activeIndexers == [node.localKey] else {
-      throw RegistryFailure.missingBlock("The backup lacks blocks of the views from which the registry would continue")
+      throw RegistryFailure.missingBlock(
+        "Cannot continue the registry from this backup, because the backup lacks blocks of the views")
     }
   }
 

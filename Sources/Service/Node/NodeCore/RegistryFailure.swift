@@ -64,7 +64,7 @@ extension RegistryFailure: CustomStringConvertible {
     switch self {
     case .unknownMethod(let method): "there is no method \(method)"
     case .undecodable(let text), .refused(let text, _), .missingBlock(let text), .busy(let text): text
-    case .repliesAreLarge: "the replies to earlier calls must be read first"
+    case .repliesAreLarge: "the caller must first read the replies to its earlier calls"
     case .store(let text, let remedy, _): remedy.map { "\(text); \($0)" } ?? text
     }
   }
@@ -77,17 +77,17 @@ extension RegistryFailure {
     case let error as FormError: self = .refused("\(error)", .badRequest)
     case let refusal as WriteRefusal: self = .refused("\(refusal)", code: refusal.code.rawValue)
     case let doubt as MembersInDoubt:
-      let parts = ["\(doubt)", doubt.patience, "when they know it, run `\(doubt.remedy)`"]
+      let parts = ["\(doubt)", doubt.patience, "once these members support the operation, run `\(doubt.remedy)`"]
       self = .refused(parts.compactMap(\.self).joined(separator: "; "), .memberInDoubt)
     case let refusal as MemberRefusal: self = .refused(refusal.textForCallers, refusal.code)
-    case is LongWork: self = .busy("The node is ordering many log entries")
+    case is LongWork: self = .busy("The node is busy ordering a large number of log entries")
     case is SlowProgram: self = .busy("\(error)")
     case is CannotApply: self = .refused("\(error)", .cannotApply)
     case let refusal as AppendRefusal: self = .refused("Not writable: \(refusal)", .notWritable)
     case AutobaseError.notWritable: self = .refused("\(error)", .notWritable)
     case is AutobaseError: self = .refused("\(error)", .autobaseError)
     case LogError.blockNotAvailable(let index, let length):
-      self = .missingBlock("The node is still fetching block \(index) of \(length), which it must read for this")
+      self = .missingBlock("The node is still downloading block \(index) of \(length), which it needs for this request")
     case RegistryNodeError.membersUnknown: self = .missingBlock("\(error)")
     case let error as StoreError where error.category == .temporary: self = .busy("\(error)")
     case let error as StoreError: self.init(error)
@@ -105,12 +105,13 @@ extension RegistryFailure {
 
 extension RegistryFailure {
   package static let twoHistories = RegistryFailure.refused(
-    "Another copy of this node's store has run, so what this one has stored may not count", .notWritable)
+    "A copy of this node's store has been running elsewhere, so the "
+      + "writes that this node has stored may not take effect", .notWritable)
 
   package static let shutOut = RegistryFailure.refused(
-    "Not writable: the registry is private, and its members do not let this node in", .notWritable)
+    "Not writable: the registry is private, and its members do not admit this node", .notWritable)
 
   package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
 
-  package static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
+  package static let abandoned = RegistryFailure.refused("The caller has stopped waiting for the reply", .abandoned)
 }

@@ -19,10 +19,10 @@ extension RegistryNodeError: CustomStringConvertible {
     case .otherRegistry(let expected, let found): "The store belongs to the registry \(found), not to \(expected)"
     case .notInitialized: "The store holds no registry"
     case .membersUnknown(let block, let length):
-      "The node is still fetching block \(block) of \(length) of the system view, which lists the members"
+      "The node is still downloading block \(block) of \(length) of the system log, which lists the members"
     case .alreadyRunning(let path, let processID):
       "Another node is running on this store" + (processID.map { " (process \($0))" } ?? "") + ": \(path) is locked"
-    case .lock(let path, let code): "The lock \(path) cannot be taken: error \(code)"
+    case .lock(let path, let code): "Cannot lock the file \(path): error \(code)"
     }
   }
 }

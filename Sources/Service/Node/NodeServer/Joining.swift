@@ -18,7 +18,7 @@ package struct Joining {
 
     package var description: String {
       switch self {
-      case .ownInvitation: "this node has made the invitation itself"
+      case .ownInvitation: "this node made the invitation itself, so it cannot use the invitation to join"
       case .unreachable(let reasons):
         "cannot reach the node that made the invitation: " + reasons.joined(separator: "; ")
       case .notAdded(let text, _): "the node that made the invitation refuses to add this node: \(text)"
@@ -48,7 +48,7 @@ package struct Joining {
   /// Sends the request to the inviting node. Dials all its addresses at once, since some are usually unreachable.
   private func call(_ request: [UInt8], on loop: TransportLoop) throws {
     let addresses = invitation.addresses.compactMap { TransportAddress($0) } + (loop.dht == nil ? [] : [.dht])
-    guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["it can be found only in a DHT"]) }
+    guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["that node can be found only through a DHT"]) }
     let nodes = ConnectionPool(as: .random(), timeoutMilliseconds: Self.timeoutMilliseconds, on: loop)
     defer { nodes.close() }
     let lines = nodes.perform {

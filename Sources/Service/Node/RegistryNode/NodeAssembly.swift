@@ -83,7 +83,7 @@ package final class NodeAssembly {
       if node.base.isRecovering { wasRecovering = true }
       guard event == .becameWriter, wasRecovering else { return }
       wasRecovering = false
-      onNotice("My log is complete, and I can write again", "recovered")
+      onNotice("This node's log is complete, and the node can write again", "recovered")
     }
     var report = LostFileReport()
     driver.replicator.onUnreadableBlock = { [unowned self] log in
@@ -133,7 +133,7 @@ package final class NodeAssembly {
     guard stage != .order, case let before = grants.stamps else { return nil }
     do { try grants.update(rights, from: node) } catch {
       if !(error is LogError), !exchange(&hasReportedGrants, with: true) {
-        onProblem("cannot read the grants, so the last known ones apply: \(error)")
+        onProblem("cannot read the grants, so the last known grants still apply: \(error)")
       }
       return error
     }

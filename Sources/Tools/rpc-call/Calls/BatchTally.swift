@@ -41,8 +41,8 @@ struct BatchTally {
 
   var summaryOfRepeats: String? {
     repeats.map {
-      "skipped \($0.count) of \(counted(count, "request")) as repeats under this idempotency key, the first in line "
-        + "\($0.firstLine); under a new key, they are applied again"
+      "skipped \($0.count) of \(counted(count, "request")) that had already been sent with this "
+        + "idempotency key, the first in line \($0.firstLine); use a new key to apply them again"
     }
   }
 
@@ -51,12 +51,13 @@ struct BatchTally {
   /// - Parameter unanswered: the line of the first request without a result.
   func next(unanswered: UInt64? = nil) -> String? {
     if forbidsRepeat {
-      return "do not send again what has the code \(PendingWrite.unknown) or \(PendingWrite.undecided): it may count"
+      return "do not resend requests that failed with the code \(PendingWrite.unknown) or "
+        + "\(PendingWrite.undecided): they may take effect anyway"
     }
     guard let first = first?.line ?? unanswered, lastGood > 0 else { return nil }
-    if lastGood > first { return "output lines with \"ok\":false name the input lines that failed" }
-    guard let start, start < first else { return "the output lines tell which requests are done" }
+    if lastGood > first { return "the output lines with \"ok\":false show which input lines failed" }
+    guard let start, start < first else { return "the output lines show which requests are done" }
     let rest = start == 1 ? "`tail -n +\(first)`" : "`sed \(start),\(first - 1)d`"
-    return "all lines before line \(first) are done: \(rest) prints the others"
+    return "all input lines before line \(first) are done; \(rest) prints the remaining lines"
   }
 }

@@ -74,13 +74,15 @@ extension CallFailure {
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
-      hints = ["JavaScript nodes, earlier releases and commands know neither --consistency nor --once"]
+      hints = [
+        "JavaScript nodes, earlier releases and --exec methods support neither --consistency nor --once"
+      ]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }
     // A node that is not a member gives no reason. All other refusals with this code name theirs.
     if FailureCode(code) == .notWritable, message == "Not writable" {
       hints = [
-        settings.statusHint("how the node becomes a writer"),
+        settings.statusHint("how to make the node a writer"),
         "if no member is left, `registry-admin restore --store NEW --new-cluster BACKUP` makes a node that can write",
       ]
     }
@@ -88,10 +90,11 @@ extension CallFailure {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
         settings.hasKeptIdentity
-          ? "this caller's key is \(key); the server must allow it, as `registry-admin grant NAME --key KEY` does"
+          ? "this caller's key is \(key); the server must give that key a permission, "
+            + "for example with `registry-admin grant NAME --key KEY`"
           : settings.isOfStore
-            ? "the store's own key may only read and write; `registry-admin` changes the members"
-            : "this caller's key is \(key), and a new one each time; \(Identity.hint)"
+            ? "the store's own key may only read and write records; use `registry-admin` to change the members"
+            : "this caller's key is \(key), and changes with every run; \(Identity.hint)"
       ]
     }
     return ToolError(status, text, hints: hints)

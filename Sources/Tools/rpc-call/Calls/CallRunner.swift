@@ -401,8 +401,8 @@ final class CallRunner {
     let mayUndo = kind.effect != .reads && doubtCount > 0 && !options.countsOnce
     if mayUndo {
       Messages.warning(
-        "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
-          + "it may take effect again later, and undo newer writes")
+        "retrying \(counted(doubtCount, "call")) that \(server.place) may already have stored: "
+          + "such a write may take effect again later, and overwrite newer writes")
     }
     window.rewind(marksRepeats: mayUndo)
   }
@@ -431,7 +431,8 @@ final class CallRunner {
   ) -> [CallFailure] {
     stored.take(where: isMeant).map { write in
       let code = window.isRepeatable(write.number) ? FailureCode.notSigned.rawValue : PendingWrite.undecided
-      let error = RPCError.requestFailed(.init("stored at \(write.server.place), but not signed \(when)", code: code))
+      let error = RPCError.requestFailed(
+        .init("the write is stored at \(write.server.place), but was not signed \(when)", code: code))
       _ = window.answer(write.number, .failure(error))
       return CallFailure(error)
     }
@@ -452,16 +453,18 @@ final class CallRunner {
     if waitsForSignatures, let first = unsigned.first {
       problem = ToolError(
         .temporary, "\(settings.method): \(first.message)",
-        hint: "it counts once a majority of the indexers votes; " + settings.statusHint("what the node waits for"))
+        hint: "the write becomes final once a majority of the indexers has voted; "
+          + settings.statusHint("what the node waits for"))
     } else if doubtCount > 0, error.code == .timeoutExceeded,
       RegistryMethod.waits(kind.method) || options.consistency == .settled && kind.effect == .reads
     {
       problem.hints = [
-        "a node answers once a majority of the indexers has signed; \(here: "rpc-call node-status") tells what it waits for"
+        "the node answers only after a majority of the indexers has signed; "
+          + "\(here: "rpc-call node-status") shows what the node waits for"
       ]
     } else if kind.effect != .reads, doubtCount > 0, problem.status == .temporary {
       problem.hints.append(
-        "what was sent without an answer (\(counted(doubtCount, "call"))) may have taken effect, or may yet")
+        "\(counted(doubtCount, "call")) got no answer, but may have taken effect, or may still do so")
     }
     // Scripts try again after a temporary failure, which these writes must not be.
     if unknownCount > 0 || unsigned.contains(where: { $0.status != .temporary }) { problem.status = .integrity }

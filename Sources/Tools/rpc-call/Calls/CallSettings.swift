@@ -44,6 +44,6 @@ struct CallSettings: Sendable {
 extension CallSettings {
   /// Names the command that shows the status of the called node.
   func statusHint(_ subject: String) -> String {
-    (isOfStore ? "\(here: "registry-admin status")" : "at that server, `rpc-call node-status`") + " tells " + subject
+    (isOfStore ? "\(here: "registry-admin status")" : "at that server, `rpc-call node-status`") + " shows " + subject
   }
 }

@@ -50,8 +50,8 @@ final class Load: Sendable {
     let servers = servers.withLock { $0 }
     guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
     guard !servers.hasUnnamedWrites else {
-      return "a server of this load cannot tell its writes from others, so the load has no undo of its own; "
-        + "see diff in hdb-view(1)"
+      return "this load cannot be undone separately, because a server cannot tell the "
+        + "load's writes from other writes; see diff in hdb-view(1)"
     }
     let count = servers.called.count
     let shared = isResumed ? sharedName.withLock { $0 } : nil
@@ -61,11 +61,13 @@ final class Load: Sendable {
     let limit =
       shared == nil
       ? ""
-      : "; of the earlier runs under this key, it covers those on a terminal with the same first request and node, and no others"
+      : "; earlier runs with this idempotency key are included only if they ran on a "
+        + "terminal, with the same first request and the same node"
     guard count > 1 else {
-      return (isOfStore ? "" : "at that node, ") + "\(command) prints the writes that undo this load" + limit
+      return (isOfStore ? "" : "at the node that was called, ") + "\(command) prints the writes that undo this load"
+        + limit
     }
-    return "this load was sent to \(count) nodes; at the last one, and then at each other node, "
-      + "\(command) prints the writes that undo its part" + limit
+    return "this load was sent to \(count) nodes; to print the writes that undo each node's part, "
+      + "run \(command) first at the last node, and then at each other node" + limit
   }
 }

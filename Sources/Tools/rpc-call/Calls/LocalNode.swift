@@ -39,14 +39,14 @@ struct LocalNode {
       if code == ENOENT || code == ENOTDIR {
         throw ToolError(.usage, "\(folder) is not the store of a node", hint: ToolError.hint(forEarlierStore: folder))
       }
-      throw .system("cannot open \(path)", code, hint: "run this as the owner of the store, or use --server")
+      throw .system("cannot open \(path)", code, hint: "run this command as the owner of the store, or use --server")
     }
     defer { close(descriptor) }
     var bytes = [UInt8](repeating: 0, count: 33)
     let count = read(descriptor, &bytes, bytes.count)
     guard count >= 0 else { throw .system("cannot read \(path)", errno) }
     guard let seed = Fixed32(bytes[..<count]) else {
-      throw ToolError(.integrity, "\(path) is not a secret of 32 bytes")
+      throw ToolError(.integrity, "the file \(path) must contain a secret of exactly 32 bytes")
     }
     return seed
   }

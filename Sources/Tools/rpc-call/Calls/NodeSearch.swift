@@ -32,10 +32,12 @@ enum NodeSearch {
     repeat { poll(&item, 1, -1) } while lines.read(child.output)
     let status = child.waitForEnd(until: .now + .seconds(10)) ?? 127
     guard status < 126 else {
-      throw ToolError(.localIO, "--base needs hdb-view", hint: "it must be beside rpc-call or on the PATH")
+      throw ToolError(
+        .localIO, "--base needs the tool hdb-view, which could not be run",
+        hint: "put hdb-view in the same folder as rpc-call, or on the PATH")
     }
     if status == ExitStatus.temporary.rawValue, servers.count > 1 {
-      throw ToolError(.temporary, "none of the \(servers.count) servers leads to a node that can be called")
+      throw ToolError(.temporary, "found no node that accepts calls through any of the \(servers.count) servers")
     }
     if status != 0 { exit(status) }
     var found: [ServerArgument] = []

@@ -31,6 +31,8 @@ final class OnceKey: @unchecked Sendable {
   /// Replaces a temporary exit status if a retry is unsafe: a script would run again with a new generated key.
   func ending(_ status: ExitStatus) -> (status: ExitStatus, hint: String)? {
     guard status == .temporary, isAtStake, !isOfUser else { return nil }
-    return (.integrity, "to try again, add --idempotency-key \(text); without it, the write may count twice")
+    return (
+      .integrity, "to try again, add --idempotency-key \(text); without that option, the write may be applied twice"
+    )
   }
 }

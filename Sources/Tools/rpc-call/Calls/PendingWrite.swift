@@ -12,11 +12,14 @@ enum PendingWrite {
   static let unknown = FailureCode.fateUnknown.rawValue
 
   static let unknownFate = RPCError.requestFailed(
-    RPCError.Cause("sent without an answer, and not sent again: it may have taken effect, or may yet", code: unknown))
+    RPCError.Cause(
+      "the request got no answer, and was not retried: it may have taken effect, or may still do so", code: unknown))
 
-  static let lookFirst = "sending it again could change the result: look at the records before you call again"
+  static let lookFirst = "sending the request again could change the result: check the records before you retry"
 
-  static let note = "not decided: --wait-signed waits for that, and \(here: "rpc-call outcome") tells it by the ticket"
+  static let note =
+    "the outcome is not known yet: pass --wait-signed to wait for it, or "
+    + "give the ticket to \(here: "rpc-call outcome")"
 
   /// What the output says of a write with a ticket.
   static func members(_ ticket: [UInt8], expectsRefusal: Bool, keyText: (Fixed32) -> String) -> [(String, JSON)] {
@@ -29,10 +32,12 @@ enum PendingWrite {
   }
 
   static func warning(ofRefusing writes: String) -> String {
-    "the node expects a refusal of \(writes), by its own records; only the final order can decide otherwise"
+    "judging by its current records, the node expects \(writes) to be refused; "
+      + "the final order of the writes may still change that"
   }
 
   static func hint(_ ticket: [UInt8]) -> String {
-    "\(here: "rpc-call outcome") with the ticket '\(String(decoding: ticket, as: UTF8.self))' tells at any node whether it holds"
+    "to learn whether the write took effect, run \(here: "rpc-call outcome") at any node "
+      + "with the ticket '\(String(decoding: ticket, as: UTF8.self))'"
   }
 }

@@ -161,14 +161,17 @@ struct ServerLink {
     guard lastCause == .hangUp else {
       if settings.isOfStore {
         return
-          "is the node of this store running? \(here: "registry-admin status") tells, and \(here: "registry-admin start") resumes it"
+          "the node of this store may not be running: \(here: "registry-admin status") "
+          + "shows its state, and \(here: "registry-admin start") starts it"
       }
       return settings.servers.count == 1
-        ? "is the server running? \(here: "rpc-call --ping") with the same server tells more" : nil
+        ? "check that the server is running; \(here: "rpc-call --ping") with the same server shows more details" : nil
     }
-    guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
-    return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "
-      + "so callers that run at the same time need an --identity each"
+    guard settings.hasKeptIdentity else {
+      return "the server is running, but closes the connection; its log messages may say why"
+    }
+    return "the server is running, but closes the connection; a JavaScript node allows only one "
+      + "connection per key, so give each concurrent caller its own --identity"
   }
 }
 

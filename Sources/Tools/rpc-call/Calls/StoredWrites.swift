@@ -87,7 +87,7 @@ struct StoredWrites {
         return writes.map { ($0.number, .failure(error), true) }
       }
       let reason = error.cause.map { ": " + $0.message } ?? ""
-      let text = "the server has stored the write, but cannot tell when it is signed" + reason
+      let text = "the server has stored the write, but cannot report when the write is signed" + reason
       return writes.map { ($0.number, .failure(.requestFailed(.init(text, code: "CANNOT_WAIT"))), false) }
     }
   }

@@ -74,11 +74,13 @@ struct BinaryCoding: MethodCoding {
       return .type(type, try types.encoding(type))
     } catch {
       if let refusal = types.schema.refusal(of: type) {
-        throw ToolError(.incompatible, "\(refusal)", hint: "--raw sends and prints the bytes as they are")
+        throw ToolError(
+          .incompatible, "\(refusal)", hint: "pass --raw to send and print the bytes without decoding them")
       }
       let known = types.schema.definition.types.map(\.fullName).joined(separator: ", ")
       throw ToolError(
-        .usage, "the schema has no type \(type)", hint: known.isEmpty ? "it has no types at all" : "it has: \(known)")
+        .usage, "the schema has no type \(type)",
+        hint: known.isEmpty ? "the schema defines no types at all" : "the schema's types are: \(known)")
     }
   }
 
@@ -98,7 +100,7 @@ struct BinaryCoding: MethodCoding {
     case .type("@registry/entry"): flaw(of: json)
     case .type("@registry/renaming"):
       json["newName"] == .string("")
-        ? "the entry has no new name" : RegistryMethod.excess("newName", json["newName"]?.string)
+        ? "the field newName must not be empty" : RegistryMethod.excess("newName", json["newName"]?.string)
     case .type("@registry/writer"):
       json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
         $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
@@ -119,7 +121,8 @@ struct BinaryCoding: MethodCoding {
       beganWithQuery.value.withLock { $0 = $0 ?? isQuery }
       guard !isQuery else {
         throw FormError(
-          "query options need a node that has list-entry; in a batch, the first request must have one, too")
+          "query options need a node that supports the method list-entry; in a "
+            + "batch, the first request must also use a query option")
       }
     }
     var form = requestForm
@@ -133,13 +136,13 @@ struct BinaryCoding: MethodCoding {
     case .bytes:
       guard let json else { return [] }
       guard let text = json["value"]?.string, let bytes = Hex.decode(text) else {
-        throw FormError("expected {\"value\": bytes in hex}, since no request type is given")
+        throw FormError("expected {\"value\": bytes in hex}, because no request type was given with --request")
       }
       return bytes
     case .type(let name, let encoding):
       // A struct has its own rules for missing members. Every other type needs a value.
       guard json != nil || types.structure(name) != nil else {
-        throw FormError("\(kind.method) takes a request of type \(name)")
+        throw FormError("\(kind.method) requires a request of type \(name)")
       }
       let value = try types.value(json ?? .object(JSONObject()), name, isStrict: isStrict)
       do { return try encoding.encode(value) } catch { throw FormError("\(error)") }

@@ -124,9 +124,11 @@ struct DatabaseCoding: MethodCoding {
     case .write:
       let resolution = try Resolution(json, in: definition, .blank)
       if let resolution {
-        guard !form.isAtomic else { throw FormError("--atomic cannot join repairs or dismissals; send each by itself") }
+        guard !form.isAtomic else {
+          throw FormError("--atomic cannot combine repairs or dismissals of conflicts; send each separately")
+        }
         guard form.isPlain || !resolution.changes.isEmpty else {
-          throw FormError("a dismissal has no records to return")
+          throw FormError("the dismissal of a conflict has no records to return")
         }
         isRepeatable = false
       }
@@ -165,7 +167,7 @@ struct DatabaseCoding: MethodCoding {
     case .unchanged(let record):
       let read = try collection.record(record)
       guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
-        throw FormError("the record of --if-unchanged has another key")
+        throw FormError("the record given to --if-unchanged must have the same key as the request")
       }
       (item["ifUnchanged"], change.condition) = (record, .unchanged(read))
     case nil: break

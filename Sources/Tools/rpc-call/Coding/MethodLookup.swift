@@ -115,7 +115,7 @@ final class MethodLookup {
       do { definition = try Definition(text: text) } catch  where text.starts(with: "{\"format\":".utf8) {
         throw ToolError(
           .incompatible, "the server's schema cannot be read: \(error)",
-          hint: "a newer version of this tool may support it")
+          hint: "a newer version of rpc-call may support this schema")
       } catch {}
     case .failure(let error):
       let failure = CallFailure(error)
@@ -188,7 +188,7 @@ final class MethodLookup {
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []
     if settings.servers.isEmpty {
-      return near + ["only a server can tell the methods of another database: use --server"]
+      return near + ["the methods of a database other than a registry are known only to its server: pass --server"]
     }
     return definition == nil ? near : near + ["\(database) has: \(names.joined(separator: ", "))"]
   }
@@ -203,8 +203,8 @@ final class MethodLookup {
   private var cannotWrite: ToolError {
     guard definition != nil else {
       return ToolError(
-        .incompatible, "\(settings.method): the server knows neither conditions nor atomic writes; nothing was sent",
-        hint: "JavaScript nodes and nodes of earlier releases do not support them")
+        .incompatible, "\(settings.method): the server supports neither conditions nor atomic writes; nothing was sent",
+        hint: "JavaScript nodes and nodes of earlier releases do not support conditions or atomic writes")
     }
     return isMissing ? missing(.usage) : form.misuse(settings.method)
   }

@@ -28,7 +28,7 @@ struct WriteOptions: ParsableArguments {
     }
     guard !ifUnchanged.isEmpty else {
       throw ToolError(
-        .usage, "--if-unchanged: the record is empty",
+        .usage, "the record given to --if-unchanged is empty",
         hint: "if the record did not exist when you read it, use --if-absent")
     }
     do {
@@ -60,9 +60,12 @@ struct WriteForm: Sendable {
 
   func misuse(_ method: String) -> ToolError {
     if returns, condition == nil || method.hasPrefix("delete-") {
-      return ToolError(.usage, "--return is for puts, patches and write, not for \(method)")
+      return ToolError(.usage, "--return works only with puts, patches and the method write, not with \(method)")
     }
-    let what = condition == nil ? "--atomic is for puts, deletes and write" : "a condition is for a put or a delete"
-    return ToolError(.usage, "\(what), not for \(method)")
+    let what =
+      condition == nil
+      ? "--atomic works only with puts, deletes and the method write"
+      : "--if-absent and --if-unchanged work only with a put or a delete"
+    return ToolError(.usage, "\(what), not with \(method)")
   }
 }

@@ -18,12 +18,15 @@ struct AtomicWrite {
     for var change in request.changes {
       if let earlier = lines.updateValue(line, forKey: change.target) {
         return InputProblem(
-          line: line, cause: "line \(earlier) changes the same record, which one write cannot do twice")
+          line: line,
+          cause: "line \(earlier) changes the same record, and an atomic write can change each record only once")
       }
       byteCount += change.json.utf8().count + 1
       guard byteCount <= RegistryMethod.maximumWriteSize else {
         throw ToolError(
-          .usage, "\(InputProblem(line: line, cause: "here the write passes its limit of 1 MiB")); nothing was sent",
+          .usage,
+          "\(InputProblem(line: line, cause: "at this line, the atomic write exceeds its limit of 1 MiB")); "
+            + "nothing was sent",
           hint: "split the input, or leave out --atomic")
       }
       change.line = line
@@ -35,7 +38,7 @@ struct AtomicWrite {
   static func run(_ input: RequestInput, _ lookup: MethodLookup, options: OutputOptions) throws -> ExitStatus {
     input.settle()
     var write = AtomicWrite()
-    try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
+    try BatchCheck.require(input, hint: "--check lists all invalid requests") { try write.add($0) }
     input.tellAccount()
     let load = Load(lookup)
     var report = BatchReport(lookup, options: options, load: load, changesInCall: write.changes.count)

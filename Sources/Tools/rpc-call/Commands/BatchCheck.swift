@@ -45,7 +45,7 @@ struct BatchCheck {
       // The requests are valid whether or not a node answers.
       if lookup.hasAnswer { try? input.tellLacking(lookup.runner) }
     }
-    if good + bad == 0 { Messages.warning("\(StandardInput.name) has no request") }
+    if good + bad == 0 { Messages.warning("\(StandardInput.name) contains no request") }
     if good == 0, bad > 0 { lookup.hints.forEach(Messages.hint) }
     return bad == 0 ? .success : .usage
   }

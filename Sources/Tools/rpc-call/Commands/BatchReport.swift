@@ -54,7 +54,7 @@ struct BatchReport {
   }
 
   func finish() -> ExitStatus {
-    if tally.count == 0 { Messages.warning("\(StandardInput.name) has no request") }
+    if tally.count == 0 { Messages.warning("\(StandardInput.name) contains no request") }
     noteOutcomes()
     if let failures = tally.summary { Messages.error(failures) }
     if let next = next(after: status) { Messages.hint(next) }

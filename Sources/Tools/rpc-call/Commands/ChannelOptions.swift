@@ -20,9 +20,9 @@ struct ChannelOptions: ParsableArguments {
   var identifier: String?
 
   func validate() throws {
-    if name == "" { throw ValidationError("--channel is empty") }
+    if name == "" { throw ValidationError("--channel must not be empty") }
     if let identifier, Self.bytes(of: identifier) == nil {
-      throw ValidationError("--channel-id takes a key, hex digits, text:TEXT, or none")
+      throw ValidationError("--channel-id must be a key, hex digits, text:TEXT, or none")
     }
   }
 
@@ -39,8 +39,8 @@ struct ChannelOptions: ParsableArguments {
   /// - Parameter offers: the channels that the server has opened by itself.
   static func hint(offers: [RPCChannel]) -> String {
     guard !offers.isEmpty else {
-      return "--channel and --channel-id name another channel; a server may also open it only for an --identity that "
-        + "it knows, or take no calls at all"
+      return "try another channel with --channel and --channel-id; the server may also "
+        + "require an --identity that it knows, or accept no calls at all"
     }
     return "the server offers " + offers.map { "`\(arguments(for: $0))`" }.joined(separator: " and ")
   }

@@ -8,7 +8,7 @@ struct GuaranteeOptions: ParsableArguments {
 
   @Option(
     name: .customLong("consistency"),
-    help: ArgumentHelp("The state that a read shows: local (default), signed or fresh.", valueName: "kind"),
+    help: ArgumentHelp("The consistency of a read: local (default), signed or fresh.", valueName: "kind"),
     completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
@@ -23,12 +23,16 @@ struct GuaranteeOptions: ParsableArguments {
   var key: String?
 
   func validate(_ method: String) throws {
-    if key?.isEmpty == true { throw ValidationError("--idempotency-key is empty") }
-    if consistency != nil, waitsUntilSigned { throw ValidationError("--wait-signed takes no --consistency") }
+    if key?.isEmpty == true { throw ValidationError("--idempotency-key must not be empty") }
+    if consistency != nil, waitsUntilSigned {
+      throw ValidationError("--wait-signed cannot be combined with --consistency")
+    }
     if consistency != nil, RegistryMethod.writes(method) {
       throw ValidationError("--consistency is for reads; for a write, use --wait-signed")
     }
-    if isOnce || key != nil, !RegistryMethod.writes(method) { throw ValidationError("--once is for writes") }
+    if isOnce || key != nil, !RegistryMethod.writes(method) {
+      throw ValidationError("--once and --idempotency-key can be used only with writes")
+    }
   }
 
   var once: OnceKey? { key != nil || isOnce ? OnceKey(key) : nil }

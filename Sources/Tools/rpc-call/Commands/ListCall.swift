@@ -11,10 +11,10 @@ struct ListCallOptions: ParsableArguments {
   @OptionGroup var query: QueryOptions
   @OptionGroup var list: ListOptions
 
-  @Option(help: ArgumentHelp("Only records in which all these words occur, whatever their case.", valueName: "words"))
+  @Option(help: ArgumentHelp("Print only records that contain all these words, ignoring case.", valueName: "words"))
   var search: String?
 
-  @Option(help: ArgumentHelp("At most this many records.", valueName: "n"))
+  @Option(help: ArgumentHelp("Print at most this many records.", valueName: "n"))
   var limit: UInt?
 
   @Flag(help: "Reverse the order.")
@@ -46,8 +46,8 @@ struct ListCall {
     guard let collection = (coding as? DatabaseCoding)?.listed else {
       if try lookup.adoptEntryQuery() || lookup.reconsider(fitsNothing: true) { return try run(argument) }
       throw ToolError(
-        .usage, "--where and the other options of a query are for list-COLLECTION",
-        hint: "in a registry, that is list-entries, at a node of 0.3.0 or later")
+        .usage, "--where and the other query options work only with the methods list-COLLECTION",
+        hint: "in a registry, use the method list-entries, at a node of release 0.3.0 or later")
     }
     var (request, query): (JSONObject, Query)
     do {

@@ -15,7 +15,7 @@ struct LoadProgress: Sendable {
     problem.hints = [tally.summary, tally.summaryOfRepeats].compactMap(\.self)
     let needsCare = !rest.isRepeatable && once == nil
     if rest.startedCount > 0 {
-      let next = rest.startedCount == 1 ? "the next one" : "the next \(rest.startedCount)"
+      let next = rest.startedCount == 1 ? "the next request" : "the next \(rest.startedCount) requests"
       problem.hints.append(
         "\(next) may have taken effect, too"
           + (needsCare ? "; check the records before you send any request again" : ""))

@@ -39,7 +39,8 @@ struct RPCCallTool: ToolCommand {
   @Option(
     name: [.customShort("s"), .customLong("store"), .customLong("storage")],
     help: ArgumentHelp(
-      "Without a server: call the node of this store (default: $HYPERTOOLS_STORE, else ~/.local/share/hypertools).",
+      "Call the node of this store, if no server is given (default: "
+        + "$HYPERTOOLS_STORE, else ~/.local/share/hypertools).",
       valueName: "dir"), completion: .directory)
   var store: String?
 
@@ -80,7 +81,7 @@ struct RPCCallTool: ToolCommand {
   @OptionGroup var write: WriteOptions
   @OptionGroup var list: ListCallOptions
 
-  @Flag(name: .customLong("raw"), help: "The request is standard input, the reply standard output, byte for byte.")
+  @Flag(name: .customLong("raw"), help: "Send standard input as the request, and print the reply, both as raw bytes.")
   var raw = false
 
   @Flag(name: .customLong("binary"), help: "With --raw: write binary data even to a terminal.")
@@ -97,10 +98,14 @@ struct RPCCallTool: ToolCommand {
 
   @OptionGroup var hyperschema: HyperschemaOption
 
-  @Option(name: .customLong("request"), help: ArgumentHelp("The type of requests.", valueName: "type"))
+  @Option(
+    name: .customLong("request"),
+    help: ArgumentHelp("The type in --schema with which requests are encoded.", valueName: "type"))
   var requestType: String?
 
-  @Option(name: .customLong("response"), help: ArgumentHelp("The type of replies.", valueName: "type"))
+  @Option(
+    name: .customLong("response"),
+    help: ArgumentHelp("The type in --schema with which replies are decoded.", valueName: "type"))
   var replyType: String?
 
   @Flag(name: .customLong("progress"), help: "Show progress even if standard error is not a terminal.")
@@ -111,7 +116,7 @@ struct RPCCallTool: ToolCommand {
   @Argument(help: "The method to call, such as status.")
   var method: String?
 
-  @Argument(help: "The request as JSON (default: standard input, if one is needed); - reads many, like --batch.")
+  @Argument(help: "The request as JSON (default: standard input, if a request is needed); - means --batch.")
   var json: String?
 
   /// A shell makes several words of JSON without quotes, at its spaces and commas.
@@ -123,42 +128,56 @@ struct RPCCallTool: ToolCommand {
   func validate() throws {
     if let word = surplus.first { throw ValidationError("unexpected argument '\(word)'; \(SingleRequest.quotingHint)") }
     if registry.base == nil { try ServerArgument.requireKeys(servers, option: "--server") }
-    if store == "" { throw ValidationError("--store is empty") }
+    if store == "" { throw ValidationError("--store must not be empty") }
     if retries < 0 { throw ValidationError("--retries must be at least 0") }
     if timeout?.milliseconds == 0 { throw ValidationError("--timeout must be above 0") }
     if newIdentity != nil {
-      guard method == nil, !ping, !raw, !isBatch else { throw ValidationError("--make-identity makes no call") }
+      guard method == nil, !ping, !raw, !isBatch else {
+        throw ValidationError("--make-identity cannot be combined with a method, --ping, --raw or --batch")
+      }
       return
     }
     if ping {
-      guard method == nil, !raw, !isBatch else { throw ValidationError("--ping calls no method") }
+      guard method == nil, !raw, !isBatch else {
+        throw ValidationError("--ping cannot be combined with a method, --raw or --batch")
+      }
       return
     }
-    guard let method, !method.isEmpty else { throw ValidationError("the method is missing") }
+    guard let method, !method.isEmpty else { throw ValidationError("the name of the method to call is missing") }
     try guarantees.validate(method)
-    if batch, json != nil, json != "-" { throw ValidationError("--batch takes its requests from standard input") }
-    if raw, isBatch || json != nil { throw ValidationError("--raw takes its request from standard input, as it is") }
+    if batch, json != nil, json != "-" {
+      throw ValidationError("--batch reads its requests from standard input, so do not give a request as an argument")
+    }
+    if raw, isBatch || json != nil {
+      throw ValidationError(
+        "--raw reads one request from standard input, so it cannot be combined with --batch or a request argument")
+    }
     if raw, schema != nil || requestType != nil || replyType != nil {
-      throw ValidationError("--raw takes no types")
+      throw ValidationError("--raw cannot be combined with --schema, --request or --response")
     }
     if keepGoing || check, !isBatch { throw ValidationError("--keep-going and --check need --batch") }
     if dialect.encoding != nil || dialect.hasShortRows, !isBatch {
       throw ValidationError("--encoding and --short-rows need --batch")
     }
     if list.list.isExact, !isBatch, !list.list.csv { throw ValidationError("--exact needs --csv or --batch") }
-    if write.isAtomic, !isBatch || keepGoing { throw ValidationError("--atomic needs --batch, without --keep-going") }
+    if write.isAtomic, !isBatch || keepGoing {
+      throw ValidationError("--atomic needs --batch, and cannot be combined with --keep-going")
+    }
     if write.ifUnchanged != nil, isBatch || write.ifAbsent {
-      throw ValidationError("--if-unchanged is for a single call, without --if-absent")
+      throw ValidationError("--if-unchanged cannot be combined with --batch or --if-absent")
     }
     if write.returns, !guarantees.waitsUntilSigned { throw ValidationError("--return needs --wait-signed") }
     if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
       throw ValidationError(
-        "\(write.returns ? "--return takes" : "conditions and --atomic take") neither --raw nor types")
+        "\(write.returns ? "--return" : "--if-absent, --if-unchanged and --atomic") "
+          + "cannot be combined with --raw, --schema, --request or --response")
     }
     if list.isGiven,
       isBatch || raw || write.isGiven || requestType != nil || replyType != nil || list.list.csv && output.json
     {
-      throw ValidationError("a query is a single call of list-COLLECTION, and prints either CSV or JSON")
+      throw ValidationError(
+        "query options work only in a single, plain call of list-COLLECTION (no --batch, --raw, "
+          + "types or write options), and --csv cannot be combined with --json")
     }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
     try hyperschema.validate(folder: schema, option: "--schema")
@@ -220,9 +239,10 @@ struct RPCCallTool: ToolCommand {
     if let local, needsServer || local.hasSocket { servers = [local.server] }
     guard try !servers.isEmpty || !needsServer || registry.base != nil && !dht.nodes().isEmpty else {
       let hint =
-        "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable); for a node on this machine, --store DIR"
+        "use --server KEY@HOST:PORT or set "
+        + "\(Settings.Name.server.variable); for a node on this machine, use --store DIR"
       throw ToolError(
-        .usage, "no server is named", hint: registry.base == nil ? hint : "use --server HOST:PORT, or --dht NODES")
+        .usage, "no server was given", hint: registry.base == nil ? hint : "use --server HOST:PORT, or --dht NODES")
     }
     var timeout = timeout
     if timeout == nil, let text = settings.value(.timeout) {

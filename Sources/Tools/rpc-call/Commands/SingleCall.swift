@@ -84,6 +84,9 @@ struct RawCall {
 
 extension CallRequest {
   fileprivate func noteReplay() {
-    if isReplayed { Messages.note("replayed: this request came before under this key, and keeps its first outcome") }
+    if isReplayed {
+      Messages.note(
+        "replayed: this request was already sent with the same idempotency key, so its first outcome still applies")
+    }
   }
 }

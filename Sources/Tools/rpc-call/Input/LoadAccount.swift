@@ -35,12 +35,12 @@ struct LoadAccount {
 
   func warnings(_ fields: [RequestField]) -> [String] {
     var found = emptyCounts.sorted { $0.key < $1.key }.map { place, count in
-      "\(fields[place].name) is empty in \(counted(count, "row")), and reads as \(fields[place].standIn ?? "") there; "
-        + "a type with ? keeps it empty"
+      "the field \(fields[place].name) is empty in \(counted(count, "row")), where it will read as "
+        + "\(fields[place].standIn ?? ""); only a field whose type ends in ? can stay empty"
     }
     if let (count, line) = repeats {
       found.append(
-        "\(counted(count, "row replaces", "rows replace")) an earlier one with the same key, first in line \(line)")
+        "\(counted(count, "row replaces", "rows replace")) an earlier row with the same key, first in line \(line)")
     }
     return found
       + (hasUnchecked ? ["only the first \(Self.maximumKeyCount) keys were checked for duplicates in later rows"] : [])

@@ -34,7 +34,8 @@ struct RequestMembers {
       guard let remark = name.remark("field") else { continue }
       doubtful.append(name)
       if name.field == nil, coding.kind.effect != .reads, PatchSection.isMeant(by: name.text, value) {
-        refusal = "there is no field \(name.text); only a patch takes .if and .merge, in this spelling"
+        refusal =
+          "there is no field \(name.text); .if and .merge must be spelled exactly so, and are allowed only in a patch"
       }
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }

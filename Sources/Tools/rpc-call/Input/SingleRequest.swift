@@ -36,7 +36,9 @@ struct SingleRequest {
       return try encode([S_IFREG, S_IFIFO, S_IFSOCK].contains(StandardInput.kind) ? read(coding) : .none, coding)
     }
     if method.hasPrefix("put-"), StandardInput.kind == S_IFIFO {
-      warning = "an empty record is put, and the pipe is not read: give the record as an argument, or use --batch"
+      warning =
+        "the pipe on standard input is not read, so an empty record is put: "
+        + "give the record as an argument, or use --batch"
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
@@ -75,7 +77,8 @@ struct SingleRequest {
       case (.failure(let error), _): throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))")
       case (.success, .some):
         throw refusal(
-          "\(StandardInput.name) has more than one request; nothing was sent", hints: ["--batch sends them all"])
+          "\(StandardInput.name) has more than one request; nothing was sent",
+          hints: ["pass --batch to send all of the requests"])
       case (.success(let json), .none): request = .some(json)
       }
     }
@@ -89,7 +92,7 @@ struct SingleRequest {
       var near = name.field?.name
       if case .unknown(let other) = name.meaning { near = other }
       throw refusal(
-        "there is no field \(name.text); there are: \(fields.map(\.name).joined(separator: ", "))",
+        "there is no field \(name.text); the fields are: \(fields.map(\.name).joined(separator: ", "))",
         hints: near.flatMap { fields.count > 1 ? ["did you mean \($0)?"] : nil } ?? [])
     }
     do { return try coding.request(members?.json, isStrict: true) } catch { throw refusal("\(error)") }

@@ -74,7 +74,7 @@ extension Renaming {
     guard FailureCode(code) == .conditionFailed else { return nil }
     return text.split(separator: " ").contains("changes[0]")
       ? (.noSuchEntry, "There is no entry with the old name")
-      : (.nameTaken, "There already is an entry with the new name")
+      : (.nameTaken, "An entry with the new name already exists")
   }
 }
 

@@ -24,28 +24,31 @@ package struct ModelRule {
       }
     case .deleteVersion(let name, let id):
       guard let branch = try notes.refs(of: name).first(where: { $0.id == id && !$0.isTag }) else { return }
-      throw refusal(0, "the branch \(branch.name) names this version")
+      throw refusal(0, "the branch \(branch.name) points to this version")
     case .renameModel(let name, let newName):
       if try entry(name) == nil { throw refusal(0, "there is no entry \(name)") }
-      if try entry(newName) != nil || notes.has(newName) { throw refusal(1, "there already is a model \(newName)") }
+      if try entry(newName) != nil || notes.has(newName) { throw refusal(1, "the model \(newName) already exists") }
     case .undelete(let name, let time, let newName):
       guard let item = try notes.trashItem(name, time: time) else { throw refusal(0, "\(name) is not in the trash") }
       guard !TrashItem.isPlace(newName), try item.isWholeModel == (entry(newName) == nil) else {
         throw refusal(1, "there \(item.isWholeModel ? "already is a" : "is no") model \(newName)")
       }
       for ref in try notes.refs(of: TrashItem.place(name, time)) where try notes.ref(newName, ref.name) != nil {
-        throw refusal(2, "\(newName) has another \(ref.name) by now")
+        throw refusal(2, "the model \(newName) now has another branch or tag named \(ref.name)")
       }
     }
   }
 
   private func obstacle(to move: ModelOperation.Move, _ name: String) throws -> String? {
     let present = try notes.ref(name, move.ref)
-    if present?.id != move.expected { return "\(move.ref) has changed" }
-    if move.ref.isExactly(ModelOperation.main), move.isTag || move.target == nil { return "main stays a branch" }
+    if present?.id != move.expected { return "the branch or tag \(move.ref) has changed" }
+    if move.ref.isExactly(ModelOperation.main), move.isTag || move.target == nil {
+      return "the branch main cannot be deleted or turned into a tag"
+    }
     guard let target = move.target else { return nil }
     if try notes.standing(name, target) == nil { return "\(name) has no version \(target.short)" }
-    return present != nil && (present?.isTag == true || move.isTag) ? "\(move.ref) exists, and a tag never moves" : nil
+    return present != nil && (present?.isTag == true || move.isTag)
+      ? "\(move.ref) already exists, and a tag cannot be moved or replace a branch" : nil
   }
 
   /// - Parameter writer: the log that has the operation.

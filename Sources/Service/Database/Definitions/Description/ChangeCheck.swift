@@ -15,7 +15,7 @@ struct ChangeCheck {
   func require() throws(DescriptionError) {
     let old = previous.specification
     guard description.json["namespace"]?.string == previous.name else {
-      throw wrong("the database is called \(previous.name), and keeps its namespace", at: ["namespace"])
+      throw wrong("the namespace must stay \(previous.name), which is the name of the database", at: ["namespace"])
     }
     try compareEntries(
       (old.database?.entries ?? []).filter { !Definition.isDropped($0.name) }, next.database?.entries ?? [])
@@ -45,7 +45,7 @@ struct ChangeCheck {
         previous.programs.contains(where: { $0.fileName == file && $0.pin ?? pin != pin })
       else { continue }
       throw description.wrong(
-        "\(file) has another sha256 already; give the new file a new version", item, at: ["program"])
+        "the program \(file) already has a different sha256; give the new file a new version", item, at: ["program"])
     }
   }
 
@@ -53,11 +53,12 @@ struct ChangeCheck {
     for entry in old where !new.contains(where: { $0.fullName == entry.fullName }) {
       guard entry.index != nil else {
         let error = missing("collection", entry.name)
-        let hint = "`registry-admin schema drop \(entry.name)` deletes it with its records"
+        let hint = "`registry-admin schema drop \(entry.name)` deletes the collection with its records"
         throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
       }
       throw wrong(
-        "the index \(entry.name) is missing, and nothing can be removed or renamed; \"deprecated\": true drops it",
+        "the new schema lacks the index \(entry.name), which cannot be removed or "
+          + "renamed; to drop the index, keep it and add \"deprecated\": true",
         at: [])
     }
     for (entry, item) in zip(new, description.whole[.collections] + description.whole[.indexes]) {
@@ -68,7 +69,8 @@ struct ChangeCheck {
           at: item.place + ["unique"])
       }
       if before.index?.deprecated == true, entry.index?.deprecated != true {
-        throw wrong("\(item.subject): it was dropped, and can only come back under another name", at: item.place)
+        throw wrong(
+          "\(item.subject): this index was dropped, and can be added again only under another name", at: item.place)
       }
       let sameness = [
         ("schema", before.collection?.schema == entry.collection?.schema),
@@ -93,7 +95,7 @@ struct ChangeCheck {
     for (index, field) in new.enumerated() {
       let (subject, place) = ("\(item.subject): field \(field.name)", item.place + ["fields", "\(index)"])
       if index < old.count, form(old[index]) != form(field) {
-        throw wrong("\(subject): it cannot change from \(form(old[index])) to \(form(field))", at: place)
+        throw wrong("\(subject): the type cannot change from \(form(old[index])) to \(form(field))", at: place)
       }
       if index >= old.count, field.required == true {
         throw wrong("\(subject): a new field cannot be required, since stored records lack it", at: place)
@@ -110,13 +112,14 @@ struct ChangeCheck {
     for (index, name) in old.enumerated() where index >= new.count || !new[index].isExactly(name) {
       let flaw =
         new.containsExactly(name)
-        ? "must keep position \(index + 1); new ones come last" : "is missing, and nothing can be removed or renamed"
+        ? "must keep position \(index + 1); add new items at the end"
+        : "is missing from the new schema, but cannot be removed or renamed"
       throw wrong("\(item.subject): the \(noun) \(name) \(flaw)", at: item.place + [member, "\(index)"])
     }
   }
 
   private func missing(_ noun: String, _ name: String) -> DescriptionError {
-    wrong("the \(noun) \(name) is missing, and nothing can be removed or renamed", at: [])
+    wrong("the new schema lacks the \(noun) \(name), which cannot be removed or renamed", at: [])
   }
 
   private func wrong(_ text: String, at place: SourceLines.Place) -> DescriptionError {

@@ -35,7 +35,8 @@ struct DefinitionBuilder {
       whole = try build(stage, after: previous.specification)
       guard whole.database?.entries.count ?? 0 <= DescriptionCheck.maximumEntryCount else {
         throw description.wrong(
-          "there are more than \(DescriptionCheck.maximumEntryCount) collections and indexes, counting the dropped ones",
+          "a schema can have at most \(DescriptionCheck.maximumEntryCount) "
+            + "collections and indexes, including dropped ones",
           at: [])
       }
       if isExtension { whole.database?.keepBytesOfEntries() }
@@ -102,14 +103,16 @@ struct DefinitionBuilder {
           guard verb == "delete" || item.json["requestType"] == type else {
             throw description.wrong("its requestType must be \(type)", item)
           }
-          if item.has("replyType") { throw description.wrong("only a program can reply", item, at: ["replyType"]) }
+          if item.has("replyType") {
+            throw description.wrong("only an operation with a program can have a replyType", item, at: ["replyType"])
+          }
           json["id"] = item.json["id"]
         }
         derived.append(Description.Item(list: .operations, name: name, namespace: namespace, json: .object(json)))
       }
     }
     if let item = listed.first(where: { !$0.has("program") }) {
-      throw description.wrong("it is not a put or delete of a collection, so it needs a program", item)
+      throw description.wrong("this operation needs a program, because it is not a put or delete of a collection", item)
     }
     return derived + listed
   }

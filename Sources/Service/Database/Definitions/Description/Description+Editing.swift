@@ -27,8 +27,8 @@ extension Description {
         }
         guard twin.json != moved(item.json) else { continue }
         throw DescriptionError(
-          .incompatible, "\(name): the database has another \(item.subject)",
-          hint: "choose another name; for a table, --name does that")
+          .incompatible, "\(name): the database already has a different \(item.subject)",
+          hint: "choose another name; for a table, use --name")
       }
       if !items.isEmpty { result[list.rawValue] = .array(items) }
     }

@@ -95,13 +95,15 @@ package struct Description {
       return
     }
     guard let list = given.array, !list.isEmpty, lists.isDisjoint(with: object.keys) else {
-      throw wrong("stages must be a list that contains everything else", at: ["stages"])
+      throw wrong(
+        "stages must be a non-empty list, and all types, collections, indexes and operations must be inside it",
+        at: ["stages"])
     }
     var places: [List: [ExactText: Int]] = [:]
     var numbered = 0
     for (i, item) in list.enumerated() {
       let (subject, place) = ("stage \(i + 1)", ["stages", "\(i)"])
-      guard let object = item.object else { throw wrong("\(subject) is not an object", at: place) }
+      guard let object = item.object else { throw wrong("\(subject) must be an object", at: place) }
       try check(object, lists, subject + ": ", at: place)
       var stage = try stage(item, subject + ": ", at: place)
       for (list, items) in stage.lists {
@@ -133,7 +135,7 @@ package struct Description {
     for list in List.allCases {
       guard let given = part[list.rawValue] else { continue }
       guard let items = given.array else {
-        throw wrong("\(prefix)\(list.rawValue) is not a list", at: place + [list.rawValue])
+        throw wrong("\(prefix)\(list.rawValue) must be a list", at: place + [list.rawValue])
       }
       for (i, item) in items.enumerated() {
         let place = place + [list.rawValue, "\(i)"]
@@ -160,14 +162,14 @@ package struct Description {
   ) throws(DescriptionError) {
     guard let unknown = object.keys.first(where: { !known.contains($0) }) else { return }
     throw wrong(
-      "\(prefix)no key is called \(unknown)", at: place + [unknown],
-      hint: "there are: \(known.sorted().joined(separator: ", "))")
+      "\(prefix)unknown key \(unknown)", at: place + [unknown],
+      hint: "the valid keys are: \(known.sorted().joined(separator: ", "))")
   }
 
   private func number(_ member: String) throws(DescriptionError) -> Int? {
     guard let value = json[member], !value.isNull else { return nil }
     guard let number = value.integer, (0...Int64(Int32.max)).contains(number) else {
-      throw wrong("\(member) is not a number from 0 to \(Int32.max)", at: [member])
+      throw wrong("\(member) must be a number from 0 to \(Int32.max)", at: [member])
     }
     return Int(number)
   }
@@ -184,8 +186,10 @@ package struct Description {
           guard twin.json.sortedByName != item.json.sortedByName else { continue }
           throw DescriptionError(
             .incompatible,
-            "\(name(of: item.place)): \(item.subject): every registry has one of this name, which cannot change",
-            hint: "choose another name; further facts about a model go into a collection with its name in the key")
+            "\(name(of: item.place)): \(item.subject): this name is built into "
+              + "every registry, and its definition cannot change",
+            hint: "choose another name; to store more about a model, add a "
+              + "collection that has the model's name in its key")
         }
         items.append(item)
       }

@@ -51,21 +51,23 @@ struct DescriptionCheck {
     guard let namespace = json["namespace"]?.string, Self.isName(namespace), namespace != Definition.keyNamespace else {
       throw description.wrong(
         json["namespace"].map { "the namespace cannot be \($0)" } ?? "namespace is missing", at: ["namespace"],
-        hint: "it names the database with \(Self.nameRule); only \(Definition.keyNamespace) is taken")
+        hint: "the namespace is the name of the database, and must have "
+          + "\(Self.nameRule); \(Definition.keyNamespace) is reserved")
     }
     for member in ["databaseVersion", "databaseOffset", "dispatchOffset"]
     where member == "databaseVersion" ? description.databaseVersion != nil : json[member] != nil {
-      throw description.wrong("\(member) cannot be used: the nodes count versions and ids themselves", at: [member])
+      throw description.wrong(
+        "\(member) cannot be set, because the nodes assign versions and ids themselves", at: [member])
     }
     guard !whole[.collections].isEmpty else {
       let type = whole[.types].first
       throw description.wrong(
-        "there are no collections", at: ["collections"],
-        hint: "one is like {\"name\": \"\(type?.name ?? "order")\", "
-          + "\"schema\": \"\(type?.fullName ?? "@\(namespace)/order")\", \"key\": [\"id\"]}")
+        "the schema must have at least one collection", at: ["collections"],
+        hint: "a collection looks like {\"name\": \"\(type?.name ?? "order")\", \"schema\": "
+          + "\"\(type?.fullName ?? "@\(namespace)/order")\", \"key\": [\"id\"]}")
     }
     guard whole[.collections].count + whole[.indexes].count <= Self.maximumEntryCount else {
-      throw description.wrong("there are more than \(Self.maximumEntryCount) collections and indexes", at: [])
+      throw description.wrong("a schema can have at most \(Self.maximumEntryCount) collections and indexes", at: [])
     }
     return namespace
   }
@@ -75,9 +77,12 @@ struct DescriptionCheck {
     guard isNamed, item.namespace != Definition.keyNamespace, item.list == .types || item.namespace == namespace else {
       throw description.wrong("it must be in the namespace \(namespace)", item, at: ["namespace"])
     }
-    guard Self.isName(item.name) else { throw description.wrong("a name has \(Self.nameRule)", item, at: ["name"]) }
+    guard Self.isName(item.name) else {
+      throw description.wrong("a name must have \(Self.nameRule)", item, at: ["name"])
+    }
     for member in ["external", "versions", "trigger", "unsafe", "versionField"] where item.has(member) {
-      throw description.wrong("\(member) is not supported in a database that runs without code", item, at: [member])
+      throw description.wrong(
+        "\(member) is not supported, because this database runs without generated code", item, at: [member])
     }
   }
 
@@ -96,12 +101,13 @@ struct DescriptionCheck {
       $0?["name"] == program?["name"] && $0?["version"] == program?["version"]
     }
     guard Set(sharers.compactMap(Definition.pin)).count < 2 else {
-      throw description.wrong("another operation gives the same program another sha256", item, at: ["program"])
+      throw description.wrong(
+        "another operation specifies a different sha256 for the same program", item, at: ["program"])
     }
     guard NodeMethod(rawValue: item.name)?.wasLeftToDescriptions != false,
       !DatabaseOperation.Common.allCases.contains(where: { $0.rawValue < 14 && $0.name == item.name }),
       !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
-    else { throw description.wrong("the name belongs to the methods that every node has", item, at: ["name"]) }
+    else { throw description.wrong("the name is reserved for the built-in methods of a node", item, at: ["name"]) }
   }
 
   // MARK: Keys
@@ -117,7 +123,7 @@ struct DescriptionCheck {
       index.json["collection"].map { "collection \(name ?? "\($0)") does not exist" } ?? "collection is missing", index,
       at: ["collection"],
       hint: all.first { $0.isMeant(by: name ?? "") }.map { "did you mean \($0.fullName)?" }
-        ?? "there are: \(all.map(\.fullName).joined(separator: ", "))")
+        ?? "the collections are: \(all.map(\.fullName).joined(separator: ", "))")
   }
 
   /// Checks that the records of a collection can be sorted by the key of an item, and that each one has it.
@@ -131,7 +137,9 @@ struct DescriptionCheck {
     guard case .structure(let record)? = schema.types[type]?.kind else {
       throw description.wrong("schema \(type) is not a type with fields", item, at: ["schema"])
     }
-    guard item.json["key"]?["map"] == nil else { throw wrong("a key with a map needs code") }
+    guard item.json["key"]?["map"] == nil else {
+      throw wrong("a key with a map function is not supported, because it needs code")
+    }
     let paths = item.json["key"]?.array?.compactMap(\.string) ?? []
     guard !paths.isEmpty, Set(exactly: paths).count == item.json["key"]?.array?.count else {
       let example = item.json["key"]?.string ?? record.fields.first?.name ?? "id"
@@ -147,24 +155,25 @@ struct DescriptionCheck {
       switch error {
       case .fieldNotFound(let path), .unresolvedPath(let path):
         throw wrong(
-          "\(type) has no field \(path)", hint: "there are: \(record.fields.map(\.name).joined(separator: ", "))")
+          "\(type) has no field \(path)", hint: "the fields are: \(record.fields.map(\.name).joined(separator: ", "))")
       case .invalidKeyType(let path):
         throw wrong(
           "the type of the field \(path) cannot be part of a key",
           hint:
-            "a key has single values of string, uint, int, float64, date, buffer, fixed32, or an enum without strings")
+            "a key field must be a single value of type string, uint, int, float64, "
+            + "date, buffer, fixed32, or an enum without strings")
       default: throw wrong("\(error)")
       }
     }
     for path in paths {
       let fields = schema.types.fields(along: path, in: type)
       guard fields.count == 1 || isIndex else {
-        throw wrong("the key \(path) is inside another field; only an index can have such a key")
+        throw wrong("the key field \(path) is nested in another field, which is allowed only in the key of an index")
       }
       if let kind = fields.last.map({ schema.types.target(of: $0.type) }), !isIndex,
         kind == "bool" || kind.hasPrefix("float")
       {
-        throw wrong("the field \(path) is a \(kind), which only the key of an index can have")
+        throw wrong("the field \(path) is a \(kind), which is allowed only in the key of an index")
       }
       for field in fields.dropLast(isIndex && !item.has("unique") ? 1 : 0)
       where field.required != true && field.typeText != "bool" {

@@ -15,8 +15,8 @@ package struct Evolution {
   private let isRunning: Bool
 
   static let advice =
-    "existing data has the old form: keep it as it is, and add types, optional fields, collections or operations "
-    + "at the end"
+    "stored data depends on the old schema: keep the old definitions, and add new "
+    + "types, optional fields, collections or operations at the end"
 
   package init(from old: Specification, to new: Specification, isRunning: Bool = false) {
     self.isRunning = isRunning
@@ -36,7 +36,7 @@ package struct Evolution {
 
   private mutating func compare(_ old: SchemaDefinition, _ new: SchemaDefinition) {
     if new.version < old.version {
-      problems.append("The schema goes back from version \(old.version) to \(new.version)")
+      problems.append("The version of the schema cannot decrease from \(old.version) to \(new.version)")
     }
     var replay = SchemaBuilder(old)
     for type in new.types {
@@ -55,7 +55,9 @@ package struct Evolution {
       if isRunning, case .record(_, let value) = type.kind, known.structure(value)?.flagsPosition == -1,
         changed.structure(value)?.flagsPosition != -1
       {
-        problems.append("\(value) is the value of the map \(type.fullName), so it cannot get its first optional field")
+        problems.append(
+          "\(value) has no optional field and cannot get one, because it is "
+            + "the value type of the map \(type.fullName)")
       }
       if case .enumeration(let before) = type.kind, case .enumeration(let after) = next.kind,
         before.offset != after.offset || isRunning && before.strings != after.strings
@@ -63,15 +65,15 @@ package struct Evolution {
         problems.append("The values of an enum would change: \(type.fullName)")
       }
       if zip(type.versions, next.versions).contains(where: { $0 != $1 }) {
-        problems.append("The version of a part was changed: \(type.fullName)")
+        problems.append("The version of an existing part of a type was changed: \(type.fullName)")
       }
       if next.versions.dropFirst(type.versions.count).contains(where: { $0 <= old.version }) {
-        problems.append("A new part has the version of an old schema: \(type.fullName)")
+        problems.append("A new part of a type must have a version above that of the old schema: \(type.fullName)")
       }
     }
     for type in new.types where known[type.fullName] == nil {
       if type.versions.contains(where: { $0 <= old.version }) {
-        problems.append("A new type has the version of an old schema: \(type.fullName)")
+        problems.append("A new type must have a version above that of the old schema: \(type.fullName)")
       }
     }
   }
@@ -103,7 +105,7 @@ package struct Evolution {
     guard let old else { return }
     guard let new else { return problems.append("db.json was removed") }
     if new.version < old.version {
-      problems.append("The database goes back from version \(old.version) to \(new.version)")
+      problems.append("The version of the database cannot decrease from \(old.version) to \(new.version)")
     }
     let entries = Dictionary(new.entries.map { (ExactText($0.fullName), $0) }) { first, _ in first }
     for entry in old.entries {
@@ -123,7 +125,7 @@ package struct Evolution {
           problems.append("Key, collection or uniqueness of an index changed: \(entry.fullName)")
         }
         if before.deprecated == true, after.deprecated != true {
-          problems.append("A deprecated index lacks records and cannot come back: \(entry.fullName)")
+          problems.append("A deprecated index lacks records, so it cannot be enabled again: \(entry.fullName)")
         }
       default: problems.append("A collection cannot become an index, nor the reverse: \(entry.fullName)")
       }
@@ -154,7 +156,7 @@ package struct Evolution {
       problems.append("Cannot change the hyperdispatch offset once it has been defined once")
     }
     if new.version < old.version {
-      problems.append("The operations go back from version \(old.version) to \(new.version)")
+      problems.append("The version of the operations cannot decrease from \(old.version) to \(new.version)")
     }
     let operations = Dictionary(new.operations.map { (ExactText($0.name), $0) }) { first, _ in first }
     for operation in old.operations {

@@ -31,17 +31,20 @@ struct JavaScriptCheck {
         else { continue }
         throw description.wrong(
           "the type of the field \(path) cannot be part of a key", item, at: ["key"],
-          hint: "use no alias of an alias, no enum of another namespace, and no enum with the name of a built-in type")
+          hint: "a key cannot use an alias of an alias, an enum of another "
+            + "namespace, or an enum with the name of a built-in type")
       }
     }
   }
 
   private func flaw(of type: TypeDefinition) -> String? {
     func order(_ name: String) -> String? {
-      positions[name] ?? -1 < positions[type.fullName] ?? 0 ? nil : "\(name) must be described before it"
+      positions[name] ?? -1 < positions[type.fullName] ?? 0
+        ? nil : "the type \(name) must be defined before the type that uses it"
     }
     switch type.kind {
-    case .alias(let target, _): return target == "bool" ? "bool is stored as a flag, so it has no alias" : order(target)
+    case .alias(let target, _):
+      return target == "bool" ? "bool is stored as a flag, so it cannot have an alias" : order(target)
     case .array(let content), .record(_, let content): return order(content)
     case .structure(let structure):
       let first = structure.fields.firstIndex { $0.hasFlag || $0.inline == true }

@@ -56,7 +56,7 @@ struct SpecificationBuilder {
 
   /// Refuses changes that the builder would silently ignore.
   private static func compare(_ item: Description.Item, _ found: CollectionDefinition?) throws {
-    guard let found else { throw changed(item, "is the name of an index") }
+    guard let found else { throw changed(item, "is already the name of an index") }
     let key = item.json["key"]?.array?.compactMap(\.string) ?? []
     guard key == found.key, item.json["schema"]?.string == found.schema else {
       throw changed(item, "cannot change its key or schema")
@@ -64,7 +64,7 @@ struct SpecificationBuilder {
   }
 
   private static func compare(_ item: Description.Item, _ found: IndexDefinition?) throws {
-    guard let found else { throw changed(item, "is the name of a collection") }
+    guard let found else { throw changed(item, "is already the name of a collection") }
     let isSameKey: Bool
     switch found.key {
     case .fields(let paths): isSameKey = item.json["key"] == .array(paths.map { .string($0) })
@@ -87,7 +87,7 @@ struct SpecificationBuilder {
         throw DispatchError("\(item.fullName): requestType is missing")
       }
       let id = item.json["id"]
-      if let id, id.unsigned == nil { throw DispatchError("\(item.fullName): id is not a number") }
+      if let id, id.unsigned == nil { throw DispatchError("\(item.fullName): id must be a number") }
       try builder.register(item.fullName, requestType: type, id: id?.unsigned)
     }
   }

@@ -49,7 +49,7 @@ struct TypeCheck {
 
   private func tooManyFlags(_ item: Description.Item) -> DescriptionError {
     description.wrong(
-      "it has more than \(Self.maximumFlagCount) optional fields", item,
+      "the type has more than \(Self.maximumFlagCount) optional fields", item,
       hint:
         "further optional fields must be single values of built-in types: put lists and other types first, or make them required"
     )
@@ -63,13 +63,14 @@ struct TypeCheck {
       let field = structure.fields.first(where: \.isNullable)
     {
       throw description.wrong(
-        "field \(field.name): a compact type, or the value of a map, cannot have a type with ?", item)
+        "field \(field.name): a type that ends in ? is not allowed in a compact type or in the value of a map", item)
     }
     var (rest, seen) = ([item.fullName], Set<String>())
     while let type = rest.popLast() {
       for field in types.structure(type)?.fields ?? [] where field.required == true && field.array != true {
         guard field.type != item.fullName else {
-          throw description.wrong("it always contains itself, so the field \(field.name) cannot be required", item)
+          throw description.wrong(
+            "the field \(field.name) cannot be required, because the type would then contain itself endlessly", item)
         }
         if seen.insert(field.type).inserted { rest.append(field.type) }
       }
@@ -92,11 +93,11 @@ struct TypeCheck {
   private func check(_ item: Description.Item) throws(DescriptionError) {
     let given = (item.json.object?.keys ?? []).filter { !["name", "namespace"].contains($0) && item.has($0) }
     guard let kind = Self.kinds.first(where: { given.contains($0[0]) }) else {
-      throw description.wrong("it needs fields, enum, alias, array or record", item)
+      throw description.wrong("a type must have one of the keys fields, enum, alias, array or record", item)
     }
     if let other = given.first(where: { !kind.contains($0) }) {
       throw description.wrong(
-        "\(other) does not go with \(kind[0])", item, at: [other],
+        "\(other) cannot be combined with \(kind[0])", item, at: [other],
         hint: other == "key" ? "the key of records is declared in their collection, not in their type" : nil)
     }
     switch kind[0] {
@@ -106,13 +107,14 @@ struct TypeCheck {
       let texts = values.compactMap { $0.string ?? $0["key"]?.string }.filter(Self.isWritable)
       guard !values.isEmpty, Set(exactly: texts).count == values.count else {
         throw description.wrong(
-          "enum must list one or more different texts, without \\ and control characters", item, at: ["enum"])
+          "enum must list one or more different strings, without \\ or control characters", item, at: ["enum"])
       }
       guard !item.has("offset") || item.json["offset"]?.unsigned != nil else {
-        throw description.wrong("offset must be a number from 0", item, at: ["offset"])
+        throw description.wrong("offset must be a whole number, 0 or greater", item, at: ["offset"])
       }
     case "record" where item.json["key"] != "string":
-      throw description.wrong("key must be string, as the names in a JSON object are", item, at: ["key"])
+      throw description.wrong(
+        "the key of a map must have the type string, like the keys of a JSON object", item, at: ["key"])
     default:
       for member in kind where member != "array" && member != "record" {
         try checkReference(item.json[member], member, item, at: [member])
@@ -121,14 +123,16 @@ struct TypeCheck {
   }
 
   private func checkFields(_ item: Description.Item) throws(DescriptionError) {
-    let form = "a field is like {\"name\": \"id\", \"type\": \"uint\", \"required\": true}"
+    let form = "a field looks like {\"name\": \"id\", \"type\": \"uint\", \"required\": true}"
     guard let fields = item.json["fields"]?.array else {
       throw description.wrong("fields must be a list", item, at: ["fields"], hint: form)
     }
     // Its values would have no bytes, and a list of them no limit.
-    guard !fields.isEmpty || !item.has("compact") else { throw description.wrong("a compact type needs a field", item) }
+    guard !fields.isEmpty || !item.has("compact") else {
+      throw description.wrong("a compact type must have at least one field", item)
+    }
     guard fields.count <= Self.maximumFieldCount else {
-      throw description.wrong("it has \(fields.count) fields, more than \(Self.maximumFieldCount)", item)
+      throw description.wrong("the type has \(fields.count) fields, but the limit is \(Self.maximumFieldCount)", item)
     }
     guard fields.count(where: Self.hasFlag) <= Self.maximumFlagCount else { throw tooManyFlags(item) }
     var known: Set<ExactText> = []
@@ -159,7 +163,8 @@ struct TypeCheck {
         field["array"] == true
           || !(fill == "id" && type == "string" || fill == "time" && ["date", "date?"].contains(type))
       {
-        throw description.wrong("field \(name): fill is \"id\" for a string, or \"time\" for a date", item, at: place)
+        throw description.wrong(
+          "field \(name): fill must be \"id\" for a string field, or \"time\" for a date field", item, at: place)
       }
       do throws(FormError) { _ = try field.read("spelling", ColumnSpelling.init(_:)) } catch {
         throw description.wrong("field \(name): \(error)", item, at: place)
@@ -169,14 +174,16 @@ struct TypeCheck {
       ]
       where field["spelling"]?[member]?.isNull == false {
         guard field["array"] == true || !(types + ["@"]).contains(where: { type.hasPrefix($0) }) else { continue }
-        throw description.wrong("field \(name): spelling.\(member) does not fit its type", item, at: place)
+        throw description.wrong(
+          "field \(name): spelling.\(member) cannot be used with the type of this field", item, at: place)
       }
       if type.hasSuffix("?") {
         guard Self.mayBeNullable(String(type.dropLast())),
           !["required", "array", "inline"].contains(where: { field[$0] == true })
         else {
           throw description.wrong(
-            "field \(name): ? follows a built-in type, for a single value that is not required", item, at: place)
+            "field \(name): ? is allowed only after a built-in type, in a field that is neither a list nor required",
+            item, at: place)
         }
       } else if !Self.bits.contains(type) {
         try checkReference(field["type"], "field \(name): type", item, at: place + ["type"])
@@ -199,7 +206,7 @@ struct TypeCheck {
     guard !["raw", "none"].contains(name) else {
       throw description.wrong(
         "\(subject) \(name) does not encode its own length, so it cannot be stored", item, at: place,
-        hint: "buffer holds any bytes")
+        hint: "use the type buffer for arbitrary bytes")
     }
   }
 
@@ -211,6 +218,7 @@ struct TypeCheck {
     }
     let usual = ["string", "uint", "int", "float64", "bool", "date", "buffer", "fixed32", "json"]
     return
-      "there are: \((usual + own.prefix(10).map(\.fullName)).joined(separator: ", ")), and more in registry-admin(1)"
+      "the types are: "
+      + "\((usual + own.prefix(10).map(\.fullName)).joined(separator: ", ")), and more in registry-admin(1)"
   }
 }

@@ -61,11 +61,11 @@ package enum ModelOperation: Sendable, Hashable {
     let isPlain =
       text.utf8.allSatisfy { $0 < 128 } && text.allSatisfy { $0.isLetter || $0.isNumber || "._-/+".contains($0) }
     guard isPlain, (1...128).contains(text.utf8.count), text.first != "-" else {
-      return "name of a branch or tag has 1 to 128 letters, digits and . _ - / +, and does not begin with -"
+      return "name of a branch or tag must have 1 to 128 letters, digits and . _ - / +, and must not begin with -"
     }
     // Times such as 202612271530 are common.
     return text.count >= (text.allSatisfy(\.isNumber) ? 21 : 12) && text.allSatisfy(\.isHexDigit)
-      ? "name \(text) would be taken for the id of a version" : nil
+      ? "name \(text) is not allowed, because it looks like the id of a version" : nil
   }
 
   case putVersion(name: String, version: [UInt8])
@@ -193,7 +193,7 @@ extension ModelOperation: CompactCodable {
     case .putVersion:
       let (name, version) = (try reader.name(), try reader.buffer())
       guard (32...ModelVersion.maximumSize).contains(version.count) else {
-        throw .invalid("A version has \(version.count) bytes")
+        throw .invalid("A version has an invalid size of \(version.count) bytes")
       }
       self = .putVersion(name: name, version: version)
     case .moveRefs:
@@ -203,7 +203,9 @@ extension ModelOperation: CompactCodable {
         moves.append(
           Move(try reader.name(), isTag: try reader.bool(), from: try reader.optionalID(), to: try reader.optionalID()))
       }
-      guard Set(moves.map { ExactText($0.ref) }).count == moves.count else { throw .invalid("Two moves of one ref") }
+      guard Set(moves.map { ExactText($0.ref) }).count == moves.count else {
+        throw .invalid("An operation moves the same branch or tag twice")
+      }
       self = .moveRefs(name: name, moves)
     case .deleteVersion: self = .deleteVersion(name: try reader.name(), try reader.value())
     case .renameModel: self = .renameModel(name: try reader.name(), newName: try reader.name())
@@ -230,14 +232,16 @@ extension Reader {
   fileprivate mutating func name() throws(DecodingError) -> String {
     let text = try string()
     guard (1...RecordCollection.maximumKeySize).contains(text.utf8.count) else {
-      throw .invalid("A name has \(text.utf8.count) bytes, not 1 to \(RecordCollection.maximumKeySize)")
+      throw .invalid("A name must have 1 to \(RecordCollection.maximumKeySize) bytes, not \(text.utf8.count)")
     }
     return text
   }
 
   fileprivate mutating func optionalID() throws(DecodingError) -> VersionID? {
     let bytes = try buffer()
-    guard bytes.isEmpty || bytes.count == VersionID.byteCount else { throw .invalid("An id has \(bytes.count) bytes") }
+    guard bytes.isEmpty || bytes.count == VersionID.byteCount else {
+      throw .invalid("The id of a version has an invalid size of \(bytes.count) bytes")
+    }
     return VersionID(bytes)
   }
 }

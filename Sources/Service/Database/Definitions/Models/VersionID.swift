@@ -29,6 +29,8 @@ extension VersionID: CompactCodable {
 
   package init(from reader: inout Reader) throws(DecodingError) {
     bytes = try reader.buffer()
-    guard bytes.count == Self.byteCount else { throw .invalid("An id has \(bytes.count) bytes") }
+    guard bytes.count == Self.byteCount else {
+      throw .invalid("The id of a version has an invalid size of \(bytes.count) bytes")
+    }
   }
 }

@@ -94,8 +94,10 @@ extension RecordCollection {
       let isOneText = isQuoted(value) && value.count { $0 == value.first } == 2
       guard isOneText || !value.contains(where: "<>=".contains) else {
         throw FormError(
-          "the value \(value.prefix(100)) seems to have another condition: these can only be joined by and, and begin with "
-            + "one of \(fields.map(\.path).joined(separator: ", ")); a text with <, > or = needs quotation marks")
+          "the value \(value.prefix(100)) seems to contain another condition: join conditions only "
+            + "with \"and\", and begin each with one of the fields "
+            + "\(fields.map(\.path).joined(separator: ", ")); put a value that contains <, > or = in quotation "
+            + "marks")
       }
       var json =
         value.isEmpty ? .null : json(String(isQuoted(value) ? value.dropFirst().dropLast() : value), for: field)

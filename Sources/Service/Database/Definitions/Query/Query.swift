@@ -40,24 +40,27 @@ package struct Query: Sendable {
     index = try json.read("index") { (name) throws(FormError) in
       if let index = name.string.flatMap({ collection.index($0) }) { return index }
       let names = collection.indexes.map(\.name).joined(separator: ", ")
-      throw FormError("\(collection.name) has no index \(name); it has \(names.isEmpty ? "none" : names)")
+      throw FormError(
+        "the collection \(collection.name) has no index \(name); its indexes are: \(names.isEmpty ? "none" : names)")
     }
     limit =
       try json.read("limit") { (number) throws(FormError) in
-        guard let limit = number.unsigned else { throw FormError("expected a number from 0 on, found \(number)") }
+        guard let limit = number.unsigned else {
+          throw FormError("expected a whole number, 0 or greater, found \(number)")
+        }
         return limit == 0 ? Self.defaultLimit : Int(min(limit, UInt64(Self.maximumLimit)))
       } ?? limit
     reverse = try json.flag("reverse")
     for (lax, strict) in [("gte", "gt"), ("lte", "lt")]
     where json[lax]?.isNull == false && json[strict]?.isNull == false {
-      throw FormError("only one of gt and gte, and one of lt and lte, can be given")
+      throw FormError("gt cannot be combined with gte, and lt cannot be combined with lte")
     }
     for comparison in Criterion.Comparison.allCases {
       if let values = try json.read(comparison.rawValue, collection.values) { bound(comparison, values) }
     }
     conditions += try json.read("where", collection.conditions) ?? []
     guard conditions.count <= max(Self.maximumConditionCount, collection.fields.count) else {
-      throw FormError("there are more than \(Self.maximumConditionCount) conditions")
+      throw FormError("a query can have at most \(Self.maximumConditionCount) conditions")
     }
     after = try json.read("after", collection.values)
     sort =
@@ -98,10 +101,11 @@ package struct Query: Sendable {
       RecordRange(collection, index: $0).key.map(\.path).joined(separator: ", ")
     }
     guard first.plans.isEmpty else {
-      throw FormError("after: expected the value of next from the previous page of the same query")
+      throw FormError("after: expected the value of the field next from the previous page of the same query")
     }
     throw FormError(
-      "a bound with several fields names the first of these: \(keys.joined(separator: "; or ")); where compares any fields"
+      "a bound with several fields must use the leading fields of one of these keys: "
+        + "\(keys.joined(separator: "; or ")); use \"where\" to compare other fields"
     )
   }
 
@@ -119,7 +123,7 @@ package struct Query: Sendable {
   }
 
   package static func warning(ofText path: String) -> String {
-    "\(path) is text, so the range compares characters, not numbers or dates: 9 comes after 10"
+    "the field \(path) is text, so the range compares characters, not numbers or dates: 9 comes after 10"
   }
 
   package var warnings: [String] { textsComparedWithNumbers.map(Self.warning) }

@@ -14,11 +14,13 @@ package struct TextSearch: Sendable {
   /// Nil for a text without words, which all records match.
   package init?(_ text: String) throws(Excess) {
     guard text.utf8.count <= RecordCollection.maximumKeySize else {
-      throw Excess(description: "search has \(text.utf8.count) bytes, more than \(RecordCollection.maximumKeySize)")
+      throw Excess(
+        description: "the search text has \(text.utf8.count) bytes, but the limit is \(RecordCollection.maximumKeySize)"
+      )
     }
     words = text.split(whereSeparator: \.isWhitespace).map { Self.folded(Array($0.utf8)) }
     guard words.count <= Self.maximumWordCount else {
-      throw Excess(description: "search has \(words.count) words, more than \(Self.maximumWordCount)")
+      throw Excess(description: "the search text has \(words.count) words, but the limit is \(Self.maximumWordCount)")
     }
     if words.isEmpty { return nil }
   }

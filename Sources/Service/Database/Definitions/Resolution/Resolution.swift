@@ -56,13 +56,15 @@ extension Resolution {
   package init?(_ json: JSON, in definition: Definition, _ stamp: Stamp) throws(FormError) {
     guard var request = json.object, let items = request["changes"]?.array else { return nil }
     if items.contains(where: { $0[Self.dismiss] != .none }) {
-      guard items.count == 1, request.count == 1 else { throw FormError("a dismissal needs a request of its own") }
+      guard items.count == 1, request.count == 1 else {
+        throw FormError("the dismissal of a conflict must be the only item in its request")
+      }
       do { try self.init(dismissal: items[0]) } catch { throw error.inside("changes[0]") }
       return
     }
     guard let named = items.lazy.compactMap({ $0[Self.repairs] }).first else { return nil }
     guard items.allSatisfy({ $0[Self.repairs] == named }) else {
-      throw FormError("all changes of a repair must name the same conflict in repairs")
+      throw FormError("all changes of a repair must have the same conflict id in the field repairs")
     }
     let writeID = items[0][Self.writeIDMember]
     guard items.allSatisfy({ $0[Self.writeIDMember] == writeID }) else {
@@ -85,7 +87,9 @@ extension Resolution {
     let members = try item.members([Self.dismiss, "names"])
     let conflict = try Self.id(members[Self.dismiss] ?? .null)
     guard let names = members["names"]?.array, conflict.isAbout(names) else {
-      throw FormError("the id and the names do not belong together; `ab-linearize conflicts --dismissals` prints both")
+      throw FormError(
+        "the field names does not match the id of the conflict; `ab-linearize "
+          + "conflicts --dismissals` prints valid dismissals")
     }
     self.init(conflict: conflict, changes: [], names: names, writeID: nil)
   }
@@ -121,7 +125,9 @@ extension Resolution {
     guard put.kind == .put, case .unchanged(let read) = put.condition, (try? patch.target() == put.target()) == true,
       let patched = try? patch.patching(read), (try? collection.bytes(patched) == collection.bytes(put.value)) == true
     else {
-      throw FormError("this patch does not turn ifUnchanged into the record; to send an edited record, remove asPatch")
+      throw FormError(
+        "applying this patch to ifUnchanged does not produce the given "
+          + "record; to send an edited record, remove asPatch")
     }
     return patch
   }

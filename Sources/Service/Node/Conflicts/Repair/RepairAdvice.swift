@@ -9,17 +9,20 @@ package enum RepairAdvice {
 
     package var text: String {
       switch self {
-      case .laterWork: "later work has changed the record, and the lost write would erase that work"
+      case .laterWork: "the record was changed later, and repeating the lost write would erase that change"
       case .secondCreation: "two nodes have both created a record with this key; one of the records needs another key"
-      case .unseenWork: "the write would overwrite changes that its node had not seen"
-      case .unknownOutcome: "this node cannot tell whether the write had held at its own node"
-      case .doesNotFit: "the lost change does not fit the present record: a condition fails, or a sum is out of range"
+      case .unseenWork: "the write would overwrite changes that the node which accepted it had not seen"
+      case .unknownOutcome: "this node cannot tell whether the write had succeeded at the node that accepted it"
+      case .doesNotFit:
+        "the lost change cannot be applied to the current record: a condition fails, or a sum is out of range"
       case .alreadyThere: "the record already has the lost values"
-      case .superseded: "a later lost write has changed the same fields, and its repair brings back the result of both"
-      case .sentAgain: "its caller has sent the write again"
+      case .superseded:
+        "a later lost write changed the same fields, and repairing that write restores the result of both"
+      case .sentAgain: "the caller has already sent the write again"
       case .earlierRelease:
         "the record has changed since, perhaps by a repair with an earlier release, which did not record repairs"
-      case .notAboutRecords: "no request can repeat a call of a program, or a change of a model or of the schema"
+      case .notAboutRecords:
+        "a call of a program, or a change to a model or to the schema, cannot be repeated by a repair request"
       case .dropped: "the collection was dropped"
       case .modelWithVersions:
         "the write would delete or create the entry of a model with versions; `hc-drive undelete NAME` brings a model back"

@@ -94,16 +94,18 @@ package struct LoggedWrite {
   package func outcome(_ effect: BatchEffect, in view: DatabaseView) -> WriteOutcome {
     switch effect {
     case .unknown(let reason): WriteOutcome(kind: .unknown, reason: reason)
-    case .skipped: WriteOutcome(kind: .ignored, reason: "its node was no member at this place")
+    case .skipped:
+      WriteOutcome(kind: .ignored, reason: "its node was no member at this place")
     case .applied(let blocks, let doubt):
       (try? outcome(blocks, doubt, view))
-        ?? WriteOutcome(kind: .unknown, reason: "the view at this place is not stored here")
+        ?? WriteOutcome(kind: .unknown, reason: "this node does not store the view at this place in the order")
     }
   }
 
   func outcome(_ blocks: Range<UInt64>, _ doubt: String?, _ view: DatabaseView) throws -> WriteOutcome {
     if id != nil, try isRepeat || isDecided(in: view.signed(blocks.lowerBound)) {
-      return WriteOutcome(kind: .repeated, reason: "a write with the same id came earlier, and only that one counts")
+      return WriteOutcome(
+        kind: .repeated, reason: "an earlier write has the same id, and only the earlier write takes effect")
     }
     guard repaired != nil || changes?.contains(where: \.mayBeRefused) != false else {
       return WriteOutcome(kind: .applied)

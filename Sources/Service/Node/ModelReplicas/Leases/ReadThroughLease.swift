@@ -29,7 +29,7 @@ extension ReadThroughRequest: CompactCodable {
 
   package init(from reader: inout Reader) throws(DecodingError) {
     let (drive, count) = (try reader.fixed32(), try reader.count(minimumSize: 2))
-    guard count <= Self.maximumRangeCount else { throw .invalid("A lease has \(count) ranges") }
+    guard count <= Self.maximumRangeCount else { throw .invalid("A lease has too many ranges (\(count))") }
     var blocks: [Range<UInt64>] = []
     for _ in 0..<count {
       let (start, end) = (try reader.uint(), try reader.uint())

@@ -35,8 +35,8 @@ struct FilelessMembers: CustomStringConvertible {
       keys.count == 1
       ? ("has sent no heartbeat, so it", "its vote") : ("have sent no heartbeat, so each", "the vote of each")
     return "a version needs \(needed) replicas, but can get only \(possible): \(keys.joined(separator: ", ")) "
-      + "\(subject) runs another program, such as a JavaScript member, which keeps no files, or was never connected "
-      + "to a node; add members with --drives until they are the majority, or take away "
-      + "\(vote) with `registry-admin add-writer --no-vote \(keys.count == 1 ? keys[0] : "KEY")`"
+      + "\(subject) either runs other software that keeps no files, such as a JavaScript member, or was never "
+      + "connected to a node; add members with --drives until they are the majority, or remove \(vote) with "
+      + "`registry-admin add-writer --no-vote \(keys.count == 1 ? keys[0] : "KEY")`"
   }
 }

@@ -104,7 +104,7 @@ final class LocalReplicas {
         isUrgent: leases.holds[key.id] != nil
       ) { [notes = models.notes] id in
         guard let version = try notes?.version(key.name.text, id) else {
-          throw FetchJob.Obstacle("the view lacks it")
+          throw FetchJob.Obstacle("the version is not in this node's view")
         }
         return version
       }

@@ -17,7 +17,8 @@ extension ReplicaStatus {
     shortCount = short.count
     func others(_ count: Int) -> String { count > 1 ? ", and \(count - 1) more" : "" }
     if let (count, key) = short.min(by: <), let holders {
-      let advice = fileless?.description ?? "members keep a replica if they run with --drives and have room"
+      let advice =
+        fileless?.description ?? "a member keeps a replica only if it runs with --drives and has enough disk space"
       waits.append(
         NodeWait(
           .copies,

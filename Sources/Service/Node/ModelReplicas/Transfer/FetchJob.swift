@@ -97,8 +97,10 @@ final class FetchJob {
   /// - Parameter work: the remaining work budget. A file costs one unit, plus one for each 16 KiB read.
   func step(_ work: inout Int) throws -> Step {
     cores = []
-    if version == nil, length > 0, drive.log.fork != fork { throw Obstacle("its owner has truncated it meanwhile") }
-    if drive.log.isFrozen { throw Obstacle("its owner has signed two histories of the drive") }
+    if version == nil, length > 0, drive.log.fork != fork {
+      throw Obstacle("the drive's owner has truncated the drive in the meantime")
+    }
+    if drive.log.isFrozen { throw Obstacle("the drive's owner has signed two conflicting histories of the drive") }
     do {
       if case .head = phase { guard try begin() else { return try waitForList() } }
       if case .listing = phase {

@@ -54,7 +54,7 @@ extension ModelVersion {
   /// The file at a position in the order of the drive.
   package func file(at position: Int, for found: DriveFile) throws -> File {
     guard position < files.count else {
-      throw VersionMismatch(description: "the drive has \(found.path), which the version does not")
+      throw VersionMismatch(description: "the file \(found.path) is in the drive, but not in the version")
     }
     return files[position]
   }

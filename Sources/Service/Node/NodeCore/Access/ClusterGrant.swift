@@ -64,7 +64,8 @@ package struct ClusterGrant: Hashable {
   func lapse(at time: UInt64) -> String? {
     let subject = isOfToken ? "this token" : "the grant of this key"
     if let expiry, hasExpired(at: time) { return "\(subject) expired at \(Self.text(ofExpiry: expiry))" }
-    return isSuspended ? "\(subject) is suspended since a restore, until an operator resumes the grants" : nil
+    return isSuspended
+      ? "\(subject) was suspended when the cluster was restored from a backup; an operator must resume the grants" : nil
   }
 
   /// The lines of a permissions file that would have the same effect at this time.

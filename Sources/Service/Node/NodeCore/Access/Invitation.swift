@@ -10,7 +10,7 @@ package struct Invitation: Sendable, Hashable {
 
     package var description: String {
       switch self {
-      case .other: "that is not an invitation, which begins with \(Invitation.prefix)"
+      case .other: "the text is not an invitation; an invitation begins with \(Invitation.prefix)"
       case .damaged: "the invitation is cut off or mistyped"
       case .tooNew: "the invitation was made by a later release of hypertools"
       }

@@ -49,7 +49,7 @@ package struct Invitations {
       throw refusal("The invitation was withdrawn, or was not made by this node")
     }
     if items[index].user == writer { return nil }
-    guard items[index].user == nil else { throw refusal("Another node has used the invitation") }
+    guard items[index].user == nil else { throw refusal("The invitation has already been used by another node") }
     guard now < items[index].expiry else { throw refusal("The invitation has expired") }
     items[index].user = writer
     return items[index]

@@ -47,7 +47,7 @@ package struct PendingJoins {
         try addIfStillInvited(key, heartbeat)
         return nil
       } catch {
-        return "I cannot add the invited node \(KeyIdentifier.encode(key)) yet: \(RegistryFailure(error))"
+        return "Cannot add the invited node \(KeyIdentifier.encode(key)) yet: \(RegistryFailure(error))"
       }
     }
   }

@@ -52,7 +52,7 @@ package struct RemainingAccess {
     if isRestricted {
       let history = readsLog ? try? history(of: member) : nil
       do { try addGrants(history) } catch {
-        add(.review, "the grants cannot be read here yet: review them at another node")
+        add(.review, "this node cannot read the grants yet: review them at another node")
       }
       addMembers(history?.members.subtracting([member]) ?? [])
     }
@@ -61,8 +61,8 @@ package struct RemainingAccess {
     if live?.permittedWriters.contains(member) == true {
       add(
         .nodePermission,
-        "this node gives the removed node a permission: delete its line in --rights, or restart without its "
-          + "--allow-write or --admin, or without --open-write")
+        "this node still gives the removed node a permission: delete the removed node's line in the --rights "
+          + "file, or restart without the --allow-write or --admin for its key, or without --open-write")
     }
     guard isRestricted || !ways.isEmpty else { return }
     add(
@@ -70,8 +70,9 @@ package struct RemainingAccess {
       "each node's own options and permissions files still apply: "
         + (keys.isEmpty
           ? "look in those options and files, and in --peer, for the removed node's keys"
-          : "look there for the keys \(keys.map { KeyIdentifier.encode($0) }.joined(separator: " and "))")
-        + ", and replace the tokens that its machine knows")
+          : "look in those options and files for the keys "
+            + "\(keys.map { KeyIdentifier.encode($0) }.joined(separator: " and "))")
+        + ", and replace the tokens that the removed node's machine knows")
     if !isPrivate {
       add(.isPublic, "the database is public, so whoever reaches a node can read it", "registry-admin privacy private")
     }
@@ -110,7 +111,7 @@ package struct RemainingAccess {
       guard !names.isEmpty else { return }
       add(kind, "\(text): \(names.joined(separator: ", "))", all: names.map(Self.revoking))
     }
-    take(.keyGrant, "the removed node still gets in by these grants to its keys", where: keys.contains)
+    take(.keyGrant, "the removed node still has access through these grants to its keys", where: keys.contains)
     guard let history else {
       return take(.review, "review these grants, which the removed node may have made or seen") { _ in true }
     }
@@ -118,8 +119,8 @@ package struct RemainingAccess {
     guard !rest.isEmpty else { return }
     add(
       .review,
-      "`registry-admin grants` lists \(counted(rest.count, "other name")): revoke those whose token was sent to the "
-        + "removed node, or whose token or identity is on its machine")
+      "`registry-admin grants` lists \(counted(rest.count, "other name")): revoke each grant whose token was "
+        + "sent to the removed node, or whose token or identity file is on that node's machine")
   }
 
   private mutating func addMembers(_ added: Set<Fixed32>) {
@@ -138,7 +139,9 @@ package struct RemainingAccess {
     }
     guard !open.isEmpty else { return }
     add(
-      .invitation, "whoever has an open invitation can join; this node has \(open.count), and others may have more",
+      .invitation,
+      "anyone with an open invitation can join; this node has issued "
+        + "\(open.count), and other nodes may have issued more",
       all: open.map { "registry-admin invite --withdraw \($0.id)" })
   }
 
@@ -148,8 +151,8 @@ package struct RemainingAccess {
     for wait in live?.secretWaits ?? [] { add(.clusterSecret, wait.sentence) }
     add(
       .clusterSecret,
-      "if the removed node has the present --cluster-secret, it can join again: make a new one at one node, and copy it to all "
-        + "remaining nodes, which need no restart",
+      "if the removed node knows the current --cluster-secret, it can join again: create a new "
+        + "secret at one node, and copy it to all remaining nodes; no restart is needed",
       // A container gets the file from outside, and cannot write it.
       all: file.flatMap { access($0, W_OK) == 0 ? ["openssl rand -hex 32 >\(SafeText.word($0))"] : nil } ?? [])
   }

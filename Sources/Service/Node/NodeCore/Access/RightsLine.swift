@@ -41,7 +41,7 @@ package struct RightsLine: Sendable, Hashable {
     guard let first = words.first, !first.hasPrefix("#") else { return nil }
     let name = words.dropFirst(2).drop { $0 == "#" }.joined(separator: " ")
     guard let grant = Self.grant(first, name) else {
-      throw Fault(description: "a line begins with read, write or admin, or with write:PREFIX")
+      throw Fault(description: "a line must begin with read, write, admin or write:PREFIX")
     }
     guard words.count > 1 else {
       throw Fault(description: "the \(hasKeys ? "key or token" : "token") is missing after \(first)")
@@ -65,18 +65,19 @@ package struct RightsLine: Sendable, Hashable {
 
   private static func key(_ word: String) throws(Fault) -> Holder {
     guard let key = try? KeyIdentifier.decode(word) else {
-      throw Fault(description: "after the permission comes a public key, or a token that begins with \(tokenPrefix)")
+      throw Fault(
+        description: "the permission must be followed by a public key, or by a token that begins with \(tokenPrefix)")
     }
     return .key(key)
   }
 
   private static func token(_ word: String) throws(Fault) -> Holder {
     guard word.utf8.count >= minimumTokenLength else {
-      throw Fault(description: "a token has at least \(minimumTokenLength) characters")
+      throw Fault(description: "a token must have at least \(minimumTokenLength) characters")
     }
     // Allow only the characters that clients can send after `Bearer` (RFC 6750).
     guard word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._~+/=".contains($0)) }) else {
-      throw Fault(description: "a token has only letters, digits and -._~+/=")
+      throw Fault(description: "a token may contain only letters, digits and -._~+/=")
     }
     return Holder(token: word)
   }

@@ -23,14 +23,14 @@ package struct ClusterBackupStatus: Sendable {
 
   /// What to tell whoever removes the last member that makes backups.
   package static func warning(ofRemoving member: String) -> String {
-    "no member but \(member) has --backup, so the scheduled backups end with it"
+    "\(member) is the only member that runs with --backup, so removing it ends the scheduled backups"
   }
 
   package var age: UInt64? { last.time.map { now - min(now, $0) } }
 
   /// Says that nobody backs up a cluster that has had backups; nil if somebody does, or if nobody is meant to.
   package var neglect: String? {
-    if last.isExpected, isScheduled == false { return "no member has --backup any more" }
+    if last.isExpected, isScheduled == false { return "no member runs with --backup any more" }
     return isRestoredWithoutBackups ? "nobody backs up this restored cluster" : nil
   }
 

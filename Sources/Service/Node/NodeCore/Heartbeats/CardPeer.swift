@@ -133,7 +133,7 @@ public final class CardPeer {
   ///
   /// - Parameter needsOperator: false for what any stranger can cause, which must not make a node unhealthy.
   func report(_ reason: NodeStatus.Reason, _ text: String, needsOperator: Bool = true) {
-    if finding == nil { exchange.onNotice("I wait for " + text, reason.rawValue) }
+    if finding == nil { exchange.onNotice("This node waits for " + text, reason.rawValue) }
     finding = (NodeWait(reason, text), needsOperator)
   }
 

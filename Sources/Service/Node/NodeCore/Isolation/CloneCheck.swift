@@ -198,7 +198,7 @@ package final class CloneCheck {
     }
     for peer in clones {
       let name = KeyIdentifier.encode(notice.server)
-      peer.report(.clone, "a second node with the keys of \(name) to stop: it is a clone, and was refused")
+      peer.report(.clone, "a second node with the keys of \(name) to stop: that node is a clone, and was refused")
     }
     for peer in exchange.peers + clones where peer !== source && peer.greeting != nil {
       peer.send(.run) { writer in

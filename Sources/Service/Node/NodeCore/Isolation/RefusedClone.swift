@@ -34,6 +34,6 @@ package struct RefusedClone: Error, CustomStringConvertible {
   package func forget() -> Bool { unlink(path) == 0 || errno == ENOENT }
 
   package var description: String {
-    "this node was refused, because another one ran with the same keys: one of their disks is a clone"
+    "this node was refused, because another node was running with the same keys: one of the two disks is a clone"
   }
 }

@@ -40,8 +40,9 @@ package final class RestoreCheck {
     else { return false }
     if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
       exchange.onNotice(
-        "I refuse to send a peer a log from before the restore, since that would harm the cluster that made the backup; if that "
-          + "cluster is gone for good, --share \(KeyIdentifier.encode(source)) lets all peers have such logs",
+        "Refused to send a peer a log from before the restore, because that would harm the cluster "
+          + "that made the backup; if that cluster is gone for good, start this node with --share "
+          + "\(KeyIdentifier.encode(source)) to send such logs to all peers",
         "unshared")
     }
     return true
@@ -76,9 +77,9 @@ package final class RestoreCheck {
       }
       return peer.report(
         .otherCluster,
-        "\(name) to leave: it is not of this cluster, which was restored from a backup, so they exchange nothing; "
-          + "if this is a drill, stop this node"
-          + (offer.state.isEmpty ? "; if that is a new node, add it by its local key" : ""),
+        "\(name) to disconnect: this cluster was restored from a backup, and the peer does not belong to "
+          + "it, so they exchange no data; if the restore was only a test, stop this node"
+          + (offer.state.isEmpty ? "; if the peer is a new node, add it by its local key" : ""),
         needsOperator: wasRemoved(peer))
     }
     var logs: WriterLogs?
@@ -91,14 +92,16 @@ package final class RestoreCheck {
       guard !node.store.isWrittenByOthers, (try? node.adopt(theirs)) != nil else { return }
       mark = theirs
       onAdoption()
-      exchange.onNotice("I join the cluster of \(name), which was restored from a backup", "restored-cluster")
+      exchange.onNotice(
+        "This node is joining the cluster of \(name), which was restored from a backup", "restored-cluster")
       for peer in exchange.peers + exchange.isolated { peer.disconnect() }
     } else if isProven {
       peer.report(
         .otherCluster,
-        "\(name) to leave: its cluster was restored from a backup of this one, so they exchange nothing; if that is a drill, "
-          + "stop it; to give up all that was written here since the backup, restart this node with `registry-admin start "
-          + "--system \(KeyIdentifier.encode(theirs.core.key))`")
+        "\(name) to disconnect: the peer's cluster was restored from a backup of this cluster, so they "
+          + "exchange no data; if the restore was only a test, stop the peer; to join the restored cluster "
+          + "and lose everything written here since the backup, restart this node with `registry-admin "
+          + "start --system \(KeyIdentifier.encode(theirs.core.key))`")
     }
   }
 

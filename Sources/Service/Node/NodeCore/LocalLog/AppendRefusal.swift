@@ -9,20 +9,21 @@ package struct AppendRefusal: Error, CustomStringConvertible {
     case .active, .joining: "the node is not a writer"
     case .unconfirmed: "the node's peers have not yet confirmed where its log ends"
     case .recovering: "the end of the node's log may be lost, and its peers have not yet confirmed where it ends"
-    case .frozen: "the node's log has two histories, and is frozen"
-    case .refused: "another node has run with the same keys, so this one was refused"
+    case .frozen: "the node's log is frozen, because two conflicting histories of it exist"
+    case .refused: "this node was refused, because another node was running with the same keys"
     }
   }
 
   /// What the operator can do about it.
   package var remedy: String {
     switch state {
-    case .active, .joining: "`registry-admin status` shows what it waits for"
+    case .active, .joining: "`registry-admin status` shows what the node is waiting for"
     case .unconfirmed, .recovering:
-      "let its peers connect, with --peer if they have new addresses; "
-        + "if all are lost for good, run `registry-admin recover-quorum --force` with their names"
-    case .frozen: "give this machine an empty store, and run `registry-admin rotate` with its old key at another member"
-    case .refused: "give this machine an empty store, or run `registry-admin adopt --force` if the other one is gone"
+      "let the node's peers connect, with --peer if they have new addresses; if all peers are lost "
+        + "for good, run `registry-admin recover-quorum --force` with their names"
+    case .frozen:
+      "give this machine an empty store, and run `registry-admin rotate` at another member, with this node's old key"
+    case .refused: "give this machine an empty store, or run `registry-admin adopt --force` if the other node is gone"
     }
   }
 }

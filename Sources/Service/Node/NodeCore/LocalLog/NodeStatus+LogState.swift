@@ -4,9 +4,14 @@ extension NodeStatus {
     let refusal = AppendRefusal(state: node.logState)
     switch refusal.state {
     case .unconfirmed where live != nil:
-      let text = "its peers to confirm the end of its log after a reboot or move, before it votes: \(refusal.remedy)"
+      let text =
+        "its peers to confirm where its log ends, which it needs for voting after a reboot or move: \(refusal.remedy)"
       return [NodeWait(.unconfirmed, text)]
-    case .frozen: return [NodeWait(.frozen, "its replacement, since its own log has two histories: \(refusal.remedy)")]
+    case .frozen:
+      return [
+        NodeWait(
+          .frozen, "an operator to replace it, because its own log has two conflicting histories: \(refusal.remedy)")
+      ]
     case .active, .unconfirmed, .joining, .recovering, .refused: return []
     }
   }

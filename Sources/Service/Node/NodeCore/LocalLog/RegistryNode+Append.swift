@@ -46,10 +46,10 @@ extension RegistryNode {
     if try DivergenceReport(self).hasDiverged { return AutobaseError.notWritable }
     if let name = records.programs(missingIn: application.programs?.list).first {
       return CannotApply.program(
-        "the node gets its vote, and writes, only once it has programs/\(name) (\(records.advice(forMissing: [name])))")
+        "the node cannot vote or write until it has programs/\(name) (\(records.advice(forMissing: [name])))")
     }
     return RegistryFailure.missingBlock(
-      "The node is still fetching or checking the view, and gets its vote only after that")
+      "The node is still downloading or checking the view, and can vote only after that")
   }
 }
 

@@ -40,7 +40,8 @@ extension RegistryNode {
     return true
   }
 
-  package static let olderDiskNotice = "A peer has more of my log. I write nothing until my peers confirm where it ends"
+  package static let olderDiskNotice =
+    "A peer has a longer copy of this node's log. The node writes nothing until its peers confirm where the log ends"
 
   /// Whether a recovery may end at all. A node that has taken its own key for the registry's must never write.
   package var mayEndRecovery: Bool { !isMistakenForFounder && !isUnprovenFounder }

@@ -68,25 +68,28 @@ package struct MemberRefusal: Error {
     case .otherKey: "\(name(key)) is this node's server key or view key, not the key of a writer"
     case .systemKey: "\(name(key)) is the system key of the database, not the key of a writer"
     case .keyOfNode(let owner, let isServer):
-      "\(name(key)) is the \(isServer ? "server key" : "key of the tools") of \(name(owner)), not the key of a writer"
+      "\(name(key)) is the "
+        + "\(isServer ? "server key" : "key used by the tools") of \(name(owner)), not the key of a writer"
     case .lastIndexerReplaced: "the last indexer cannot be replaced"
-    case .keepsVote: "\(name(key)) was once added with a vote, so it cannot take the place of a plain writer"
+    case .keepsVote: "\(name(key)) was once added with a vote, so it cannot replace a plain writer"
     case .lockedOut(let indexers, _):
-      "signing may stop: it needs indexers that send no heartbeats, which a private node would not recognize: "
+      "signing may stop, because a private node would not recognize these "
+        + "indexers, which are needed but send no heartbeats: "
         + indexers.map(name).joined(separator: ", ")
     case .notAWriter: "\(name(key)) is not a writer"
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
-    case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
-    case .viewDiffers: "\(name(key)) gets no vote: it computes another view than the majority"
-    case .tooOld(let database): "\(name(key)) gets no vote: its release cannot follow \(database)"
-    case .missingProgram(let file): "\(name(key)) gets no vote: it lacks programs/\(file)"
+    case .votePending: "\(name(key)) was added with a vote, and will become an indexer with its first log entry"
+    case .viewDiffers: "\(name(key)) cannot become an indexer: its view differs from the view of the majority"
+    case .tooOld(let database): "\(name(key)) cannot become an indexer: its release does not support \(database)"
+    case .missingProgram(let file): "\(name(key)) cannot become an indexer: it lacks programs/\(file)"
     case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
     case .tooMany(let excess): "\(excess)"
     case .noMajority(let change, let silent, let needed):
-      "nothing would become final: after the \(change == .remove ? "removal" : "change") \(needed) indexers must vote, "
-        + "but these are silent: \(silent.map(name).joined(separator: ", "))"
+      "signing would stop: after the \(change == .remove ? "removal" : "change"), \(needed) indexers must "
+        + "vote, but these indexers are silent: \(silent.map(name).joined(separator: ", "))"
     case .noRoom(let full, let needed):
-      "signing would stop: after the change \(needed) indexers must vote, but these have no space left on their disks: "
+      "signing would stop: after the change, \(needed) indexers must vote, "
+        + "but these indexers have no disk space left: "
         + full.map(name).joined(separator: ", ")
     case .lastCopy(let version, let more):
       "\(name(key)) has the last replica of \(version)\(more > 0 ? ", and of \(more) more" : "")"
@@ -98,44 +101,51 @@ package struct MemberRefusal: Error {
   /// - Parameter force: what the user adds to force the change.
   package func hints(force: String, _ text: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> [String] {
     switch reason {
-    case .otherKey, .systemKey, .keyOfNode: ["name the new node by the local key that it prints"]
+    case .otherKey, .systemKey, .keyOfNode: ["use the local key that the new node prints"]
     case .lastIndexerReplaced:
-      ["run `registry-admin add-writer \(text(key))`, and remove the old one once the new one is an indexer"]
-    case .keepsVote(let lost): ["`registry-admin remove-writer \(text(lost))` removes the lost one"]
+      ["run `registry-admin add-writer \(text(key))`, and remove the old node once the new node is an indexer"]
+    case .keepsVote(let lost): ["`registry-admin remove-writer \(text(lost))` removes the lost member"]
     case .lockedOut(_, let strangers):
       [
-        "first admit each of them by its server key: `registry-admin grant NAME --right read --key KEY`",
+        "first admit each of these indexers by its server key: `registry-admin grant NAME --right read --key KEY`",
         strangers.isEmpty
-          ? "then run this command at a running node to which they are connected"
-          : "these peers are connected without heartbeats or a permission: \(strangers.map(text).joined(separator: ", "))",
-        "\(force) goes on anyway; `registry-admin privacy public` undoes it without a majority",
+          ? "then run this command at a running node to which these indexers are connected"
+          : "these connected peers send no heartbeats and have no permission: "
+            + "\(strangers.map(text).joined(separator: ", "))",
+        "\(force) makes the change anyway; `registry-admin privacy public` undoes it, even without a majority",
       ]
     case .notAWriter: ["`registry-admin status` lists the writers"]
-    case .alreadyLeaving: ["`registry-admin status` shows what it waits for"]
+    case .alreadyLeaving: ["`registry-admin status` shows what the removal is waiting for"]
     case .votePending:
-      ["no operation can prevent that: start the node, and run this command again when it is an indexer"]
-    case .viewDiffers: ["`registry-admin status` on that node names the operation; give it the same programs first"]
+      ["the pending vote cannot be withdrawn: start that node, and run this command again when it is an indexer"]
+    case .viewDiffers:
+      [
+        "`registry-admin status` at that node shows the operation at which the views "
+          + "differ; first give that node the same programs as the others"
+      ]
     case .tooOld: ["upgrade that node first"]
     case .missingProgram:
       [
-        "run \(ProgramRequest.command) there, or copy an unpinned program into its store; the node reports it within seconds"
+        "run \(ProgramRequest.command) at that node, or, if the schema gives no sha256 for the "
+          + "program, copy the program into its store; the node reports it within seconds"
       ]
-    case .lastIndexer: ["add another one first"]
+    case .lastIndexer: ["add another indexer first"]
     case .tooMany(let excess): [excess.remedy]
     case .noMajority(let change, _, _):
       [
-        "start them first, or replace a lost one with `registry-admin rotate`",
-        "\(force) \(change == .remove ? "removes" : "makes") it anyway; nothing then becomes final until enough of them are back",
+        "start the silent indexers first, or replace a lost indexer with `registry-admin rotate`",
+        "\(force) \(change == .remove ? "removes the member" : "makes the change") "
+          + "anyway; no write is then signed until enough indexers are back",
       ]
     case .noRoom:
       [
-        "free some space there first; `registry-admin status` at that node says what fills its store",
-        "\(force) goes on anyway; nothing then becomes final until enough of them have space",
+        "first free some space on those disks; `registry-admin status` at each node shows what fills its store",
+        "\(force) makes the change anyway; no write is then signed until enough indexers have disk space",
       ]
     case .lastCopy:
       [
-        "run another member with --drives and enough room, until `hc-drive versions` shows its replica",
-        "\(force) goes on anyway",
+        "run another member with --drives and enough disk space, and wait until `hc-drive versions` shows its replica",
+        "\(force) makes the change anyway",
       ]
     }
   }
@@ -148,7 +158,7 @@ package struct MemberRefusal: Error {
     case .lastIndexer: return "Cannot remove the last indexer"
     default:
       let parts = [text { KeyIdentifier.encode($0) }] + hints(force: "\"force\": true in the request")
-      return "The members stay as they are: " + parts.joined(separator: "; ")
+      return "The members were not changed: " + parts.joined(separator: "; ")
     }
   }
 }

@@ -32,7 +32,8 @@ package struct StopCheck {
       case 1: "just 1 is"
       default: "just \(quorum.up.count) are"
       }
-    return "signing needs \(quorum.needed) of \(quorum.indexers.count) votes, and without it \(certainVotes) certain"
+    return "signing needs \(quorum.needed) of \(quorum.indexers.count) votes, and "
+      + "without this member \(certainVotes) known to be available"
   }
 
   /// Whether a node is known to be able to vote after a member has stopped.
@@ -46,8 +47,10 @@ package struct StopCheck {
   }
 
   private func objectionOfReplicas(to member: Fixed32) -> String? {
-    guard let lastReplicas = live.lastReplicas else { return "this node does not know yet who has which replicas" }
+    guard let lastReplicas = live.lastReplicas else {
+      return "this node does not know yet which members have which replicas"
+    }
     guard let versions = lastReplicas[member] else { return nil }
-    return "no other member that is up has a replica of \(versions)"
+    return "no other running member has a replica of \(versions)"
   }
 }

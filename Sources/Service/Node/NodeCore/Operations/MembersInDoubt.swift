@@ -31,6 +31,7 @@ extension MembersInDoubt: CustomStringConvertible {
     let names = members.map { member in
       KeyIdentifier.encode(member.key) + (member.name.map { " (\($0))" } ?? "")
     }
-    return "\(names.joined(separator: ", ")) may not know the operation \(operation), and would stop when reading it"
+    return
+      "\(names.joined(separator: ", ")) may not support the operation \(operation), and would then stop on reading it"
   }
 }

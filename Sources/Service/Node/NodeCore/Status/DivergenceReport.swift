@@ -34,16 +34,18 @@ struct DivergenceReport {
       waits.append(
         NodeWait(
           .diverged,
-          "the same rules as \(names(others)): this node computes another view than they sign\(place(record.parting, signers.first)); "
-            + "give it their programs, or after an upgrade run `registry-admin recompute`", from: others))
+          "the same programs as \(names(others)): this node's view differs from the view that "
+            + "they sign\(place(record.parting, signers.first)); give this node their programs, "
+            + "or after an upgrade run `registry-admin recompute`", from: others))
     } else if dissent?.isOutnumbered == true {
       waits.append(
         NodeWait(
           .noAgreement,
-          "a majority that agrees: the view differs from that of \(names(signers))\(place(nil, signers.first)); give all "
-            + "members the same deterministic programs", from: signers))
+          "a majority that agrees on the view: this node's view differs from the view of "
+            + "\(names(signers))\(place(nil, signers.first)); give all members the same deterministic programs",
+          from: signers))
     } else if record.state != .sound {
-      waits.append(NodeWait(.replay, "a check that it computes the same view as the one that it has fetched"))
+      waits.append(NodeWait(.replay, "a check that the view it computes matches the view it has downloaded"))
     }
     var odd = members.compactMap { member in member.parting.map { (key: member.key, entry: Optional($0)) } }
     if !hasDiverged, dissent?.isOutnumbered == false {
@@ -53,7 +55,8 @@ struct DivergenceReport {
       + odd.map { key, entry in
         NodeWait(
           .oddMember,
-          "\(name(key)) to compute the same view: it differs\(place(entry, key)); compare the programs of the two nodes",
+          "\(name(key)) to compute the same view: the two views "
+            + "differ\(place(entry, key)); compare the programs of the two nodes",
           from: [key])
       }
   }

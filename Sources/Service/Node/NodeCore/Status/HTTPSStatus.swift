@@ -35,7 +35,7 @@ package struct HTTPSStatus: Sendable, Equatable {
       : "\(now > expiry ? "expired" : "expires") at \(expiryText)"
     guard let refusal else {
       return NodeWait(
-        .certificate, "another certificate in \(SafeText.line(certificatePath)): the present one \(state)")
+        .certificate, "a new certificate in \(SafeText.line(certificatePath)): the current certificate \(state)")
     }
     return NodeWait(
       .certificate,

@@ -23,10 +23,10 @@ package struct JobStatus: Sendable {
 
   /// One line for people.
   package var text: String {
-    let last = age.map { "last succeeded " + Age.text(milliseconds: $0) } ?? "none has succeeded yet"
+    let last = age.map { "last succeeded " + Age.text(milliseconds: $0) } ?? "no run has succeeded yet"
     return [
-      last, isRunning ? "one is running" : delay.map { "the next waits for \($0)" }, failure.map { "failed: \($0)" },
-      damage.map { "its folder has damage: \($0)" },
+      last, isRunning ? "running now" : delay.map { "the next run waits for \($0)" }, failure.map { "failed: \($0)" },
+      damage.map { "its folder is damaged: \($0)" },
     ]
     .compactMap(\.self).joined(separator: "; ") + warnings.map { "; warning: \($0)" }.joined()
   }

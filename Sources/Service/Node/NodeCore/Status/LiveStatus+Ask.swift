@@ -16,7 +16,7 @@ extension LiveStatus {
     package func silence(processID: Int32?) -> NodeWait? {
       guard case .silence = self else { return nil }
       let process = processID.map { ", process \($0)," } ?? ""
-      return NodeWait(.node, "the running node\(process) to answer: it is stopped or busy")
+      return NodeWait(.node, "the running node\(process) to answer: the process is suspended or busy")
     }
   }
 

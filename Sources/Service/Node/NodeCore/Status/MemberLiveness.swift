@@ -27,9 +27,10 @@ struct MemberLiveness {
       let obstacle = own.voteObstacle,
       obstacle.isLasting, NodeStatus.Reason(rawValue: obstacle.reason) == .fastForward
     else { return nil }
-    let cause = status.waits.first { $0.knownReason == .fastForward }?.text ?? "its checkpoint"
+    let cause =
+      status.waits.first { $0.knownReason == .fastForward }?.text ?? "the signed state to which it is skipping ahead"
     return NodeWait(
-      .cannotVote, "this node cannot vote, and its records may be old: it waits for \(cause)", from: [own.key])
+      .cannotVote, "this node cannot vote, and its records may be stale: it waits for \(cause)", from: [own.key])
   }
 
   /// Reports the other indexers that are up, but cannot vote. Nothing else shows that before their votes are needed.
@@ -50,7 +51,7 @@ struct MemberLiveness {
       guard let skew = node.clockSkew, case let minutes = (skew.magnitude + 30_000) / 60_000 else { return nil }
       let span =
         minutes < 120 ? "\(minutes) minutes" : minutes < 2_880 ? "\(minutes / 60) hours" : "\(minutes / 1_440) days"
-      let others = node.key == status.base.localKey ? "those of the others" : "this node's"
+      let others = node.key == status.base.localKey ? "the clocks of the other members" : "this node's clock"
       return NodeWait(
         .clock,
         "the clock of \(name(node.key)) is \(span) \(skew > 0 ? "ahead of" : "behind") \(others): correct the clock that is wrong",
@@ -64,15 +65,16 @@ struct MemberLiveness {
     return status.indirectMembers.filter { $0.route == .cutOff && status.base.indexers.contains($0.key) }.map {
       NodeWait(
         .indirect,
-        "\(name($0.key)) is reached only through another node: one of the two needs a --listen or --advertise that the "
-          + "other can reach", from: [$0.key])
+        "\(name($0.key)) is reachable only through another node: give that member or this "
+          + "node a --listen or --advertise address that the other can reach", from: [$0.key])
     }
   }
 
   private func privacyLeaks(_ name: (Fixed32) -> String) -> [NodeWait] {
     let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
     return (status.isPrivate ? open : []).map {
-      NodeWait(.openMember, "\(name($0.key)) does not keep the registry private: upgrade it", from: [$0.key])
+      NodeWait(
+        .openMember, "\(name($0.key)) does not enforce that the registry is private: upgrade that node", from: [$0.key])
     }
   }
 
@@ -82,8 +84,8 @@ struct MemberLiveness {
     guard !absent.isEmpty, indexers.count - absent.count < majority else { return nil }
     return NodeWait(
       .quorum,
-      "nothing becomes final: \(majority) of \(indexers.count) indexers must vote, but \(absent.count) "
-        + "\(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
+      "no write can be signed: \(majority) of \(indexers.count) indexers must vote, but "
+        + "\(absent.count) \(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
   }
 
   /// Reports that signing has stalled, whether or not the cause is known. Liveness alone would miss it: indexers
@@ -94,10 +96,10 @@ struct MemberLiveness {
     guard let wait = status.waits.first(where: { awaited.contains($0.knownReason) }) else {
       let cause = status.waits.first.map { "the node waits for \($0.text)" } ?? "the cause is not known"
       return NodeWait(
-        .stalled, "nothing more has been signed for \(time / 1_000) s, although there are changes: \(cause)")
+        .stalled, "nothing has been signed for \(time / 1_000) s, although writes are waiting: \(cause)")
     }
     return NodeWait(
-      .quorum, "nothing becomes final: for \(time / 1_000) s, changes have waited for \(wait.text)", from: wait.keys,
+      .quorum, "no write is being signed: for \(time / 1_000) s, writes have waited for \(wait.text)", from: wait.keys,
       needed: wait.needed)
   }
 }
@@ -110,6 +112,6 @@ extension LiveStatus.Node {
 
   /// When a silent node was last heard of, for people.
   package var silenceText: String {
-    silence.map { "last heard of \(Age.text(milliseconds: $0))" } ?? "not heard of since this node started"
+    silence.map { "last heartbeat \(Age.text(milliseconds: $0))" } ?? "no heartbeat since this node started"
   }
 }

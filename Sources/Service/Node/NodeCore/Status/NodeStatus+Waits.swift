@@ -12,8 +12,9 @@ extension NodeStatus {
     return [
       NodeWait(
         .notAdmitted,
-        "to be let in by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is private: "
-          + "\(command)name this node's server key in `registry-admin grant replica --right read --key KEY` or their --rights",
+        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), since the "
+          + "registry is private: \(command)give this node's server key to `registry-admin grant "
+          + "replica --right read --key KEY`, or add the key to their --rights files",
         from: live.closedDoors)
     ]
   }
@@ -46,18 +47,19 @@ extension NodeStatus {
     let isMember = members.contains { $0.key == base.localKey && !$0.member.isRemoved }
     guard isMember, !unsure.isEmpty, let doubt = try FeatureGate(node).doubtAboutPlainCalls() else { return [] }
     return doubt.members.map(\.key).filter(unsure.contains).map { key in
-      let effect = "deleting, publishing or other newer operations are refused because of it"
+      let effect = "deleting, publishing or other newer operations are refused because of that member"
       let hasRun =
         otherMembers.contains { $0.key == key && $0.server != nil }
         || members.contains { $0.key == key && $0.member.length > 0 }
-      let confirmation = "if it knows all operations, `registry-admin confirm \(name(key))`"
+      let confirmation = "if it does support all operations, run `registry-admin confirm \(name(key))`"
       return hasRun
         ? NodeWait(
-          .memberInDoubt, "\(name(key)) to know all operations: \(effect); upgrade it, or run, \(confirmation)",
+          .memberInDoubt, "\(name(key)) to support all operations: \(effect); upgrade it, or, \(confirmation)",
           from: [key])
         : NodeWait(
           .absentMember,
-          "a sign that the member \(name(key)) runs: \(effect); start it, or run `registry-admin remove-writer \(name(key))` or, "
+          "a sign that the member \(name(key)) is running: \(effect); start it, or "
+            + "run `registry-admin remove-writer \(name(key))`, or, "
             + confirmation, from: [key])
     }
   }
@@ -71,7 +73,9 @@ extension NodeStatus {
       let names = node.records.programs(missingIn: member.programs)
       let files = names.map { "programs/" + $0 }
       guard !files.isEmpty else { return nil }
-      let effect = base.info.pendingIndexers.contains(member.key) ? "gets no vote" : "stops at the first call"
+      let effect =
+        base.info.pendingIndexers.contains(member.key)
+        ? "cannot become an indexer" : "stops at the first call of such a program"
       return NodeWait(
         .missingProgram,
         "\(files.joined(separator: ", ")) in the store of \(name(member.key)), which otherwise \(effect): "
@@ -147,7 +151,7 @@ extension NodeStatus {
     let isClaimed = log?.knownLength ?? 0 > far || live.logs.contains { $0.role == "fast-forward" }
     let isShown = unordered > Self.lagCount || log?.length ?? 0 > far
     guard live.isStarting ? isShown || log?.knownLength ?? 0 > far : isShown && isClaimed else { return nil }
-    return NodeWait(.behind, "to catch up: the others have signed much more than it has")
+    return NodeWait(.behind, "to catch up: it is far behind the state that the other members have signed")
   }
 
   /// The lag beyond which a node counts as behind, in log entries or in blocks of the view.

@@ -75,9 +75,10 @@ public struct NodeStatus: Sendable {
     }
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
-      waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")).asSentence)
+      waits.append(
+        NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined an existing registry, so")).asSentence)
     } else if node.isUnprovenFounder {
-      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")).asSentence)
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined an existing registry,")).asSentence)
     }
     // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }

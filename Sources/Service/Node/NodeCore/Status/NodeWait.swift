@@ -63,25 +63,26 @@ extension NodeWait {
   public var isLasting: Bool { severity >= .needsOperator }
 
   public static let recoveryAdvice =
-    "if no peer has any of the database, restore a backup, or create a new registry in a new folder"
+    "if no peer has any data of the database, restore a backup, or create a new registry in a new folder"
 
   /// For a node that is not a member, and reaches no member that could add it.
   package static let newClusterAdvice =
-    "if all members are lost for good, restore a backup with --new-cluster: only that gives a node that can write"
+    "if all members are lost for good, the only way to get a node that can "
+    + "write is to restore a backup with --new-cluster"
 
   /// The harmless remedy for members that run, but no longer find each other. It comes before any advice on lost members.
   package static let newAddressAdvice =
     "if members have new addresses, start this node with --peer KEY@ADDRESS for each of them"
 
   static func ownKey(_ reason: String) -> String {
-    "this node has taken its own key for the registry's\(reason) stop it, delete store.db, and run "
-      + "`registry-admin init --base KEY` with the key that other members show"
+    "this node uses its own key as the registry's key\(reason) stop the node, delete store.db, and "
+      + "run `registry-admin init --base KEY` with the key that other members show"
   }
 
   /// What is wrong with a foreign peer, and what to do.
   package static let foreignAdvice =
-    "it is connected, but has none of this registry's logs; correct --peer, or join its registry with a new --store "
-    + "and --base KEY"
+    "that peer is connected, but has none of this registry's logs; correct --peer, or "
+    + "join the peer's registry with a new --store and --base KEY"
 
   /// Converts what a base waits for into an operator's words; nil when it waits for nothing.
   init?(_ wait: AutobaseStatus.Wait, of base: Fixed32, _ name: (Fixed32) -> String) {
@@ -99,7 +100,7 @@ extension NodeWait {
       self.init(.blocks, "the newest writes of \(name(node.key)), up to log entry \(node.length)", from: [node.key])
     case .blocks(let node, let writer?):
       let writes = "the writes of \(name(node.key)) up to log entry \(node.length)"
-      self.init(.missingNode, "\(writes), on which those of \(name(writer)) depend", from: [node.key])
+      self.init(.missingNode, "\(writes), on which the writes of \(name(writer)) depend", from: [node.key])
     case .frozen(let node): self.init(.foreignBlock, text, from: [node.key])
     case .conflict(let log): self.init(.frozen, text, from: [log])
     case .obstacle(.interrupted): self.init(.interrupted, text)

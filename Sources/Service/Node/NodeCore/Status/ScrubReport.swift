@@ -47,8 +47,9 @@ package struct ScrubReport: Sendable, Equatable {
     let text =
       loss.blocks.isEmpty
       ? "a repair of \(name(loss.log)), whose head is damaged: replace the node, or restore a backup"
-      : "a peer with block \(loss.blocks.lowerBound) of \(name(loss.log)), which was damaged here; without one, restore a backup, "
-        + "or `registry-admin compact` if it is only history"
+      : "a peer with block \(loss.blocks.lowerBound) of \(name(loss.log)), which is damaged at this node; if "
+        + "no peer has the block, restore a backup, or run `registry-admin compact` if the block holds only "
+        + "history"
     return [NodeWait(.damaged, text, from: [loss.log])]
   }
 

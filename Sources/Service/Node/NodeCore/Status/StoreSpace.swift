@@ -51,6 +51,6 @@ package struct StoreSpace: Sendable {
 
   package static func advice(trash: UInt64?) -> String? {
     guard let trash, trash > 0 else { return nil }
-    return "the trash takes up to \(sizeText(trash)), which `hc-drive trash --empty` frees for good"
+    return "the trash uses up to \(sizeText(trash)), which `hc-drive trash --empty` deletes permanently"
   }
 }

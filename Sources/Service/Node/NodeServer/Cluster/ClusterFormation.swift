@@ -81,7 +81,8 @@ package final class ClusterFormation: RPCService {
     calls.map { call in
       if cluster.isProbe(call) { return cluster.answer(as: keyPair.publicKey, database: nil) }
       if call.request.method == NamedCluster.method { return .failure(.unknownMethod(NamedCluster.method)) }
-      return .failure(RPCError(RegistryFailure.refused("The node is waiting for its cluster", .catchingUp)))
+      return .failure(
+        RPCError(RegistryFailure.refused("The node is still waiting to create or join its cluster", .catchingUp)))
     }
   }
 
@@ -90,7 +91,7 @@ package final class ClusterFormation: RPCService {
     let absent = findings.compactMap { address, finding in
       switch finding {
       case .node: nil as String?
-      case .otherSecret: "\(address) has another --cluster-secret, or none"
+      case .otherSecret: "\(address) uses a different --cluster-secret, or none"
       case .unreachable(let reason): "\(address) does not answer: \(reason)"
       }
     }
@@ -99,7 +100,7 @@ package final class ClusterFormation: RPCService {
     }
     for (address, reply) in replies {
       if let twin = replies.first(where: { $0.reply.process == reply.process && $0.address != address }) {
-        return .wait(["\(address) and \(twin.address) lead to the same node"])
+        return .wait(["\(address) and \(twin.address) are addresses of the same node"])
       }
     }
     let members = replies.compactMap { item in item.reply.database.map { (address: item.address, database: $0) } }
@@ -108,19 +109,24 @@ package final class ClusterFormation: RPCService {
       guard let other = members.first(where: { $0.database.isForeign(to: first.database) }) else {
         return .join(first.database.invitation)
       }
-      return .wait(["\(first.address) and \(other.address) belong to different clusters; stop the wrong one"])
+      return .wait([
+        "\(first.address) and \(other.address) belong to different clusters; stop the node of the wrong cluster"
+      ])
     }
     let reasons =
       absent
       + replies.compactMap { address, reply in
         if reply.database != nil {
           return
-            "\(address) has a database, but is not a member of it; if no member is left, back its store up and empty it"
+            "\(address) has a database, but is not a member of it; if no member is "
+            + "left, back up that node's store, and then empty the store"
         }
-        return reply.list == cluster.list ? nil : "\(address) has another --cluster: \(reply.list)"
+        return reply.list == cluster.list ? nil : "\(address) has a different --cluster list: \(reply.list)"
       }
     guard reasons.isEmpty else { return .wait(reasons) }
-    guard own == cluster.addresses[0] else { return .wait(["\(cluster.addresses[0]) is to create the database"]) }
+    guard own == cluster.addresses[0] else {
+      return .wait(["\(cluster.addresses[0]), whose address sorts first, has yet to create the database"])
+    }
     return mayCreate ? .create : .wait(["no node has a database, and --no-create keeps this node from creating one"])
   }
 }

@@ -37,7 +37,7 @@ final class ClusterMonitor: @unchecked Sendable {
   private static let turnMilliseconds: UInt64 = TimeScale.scaled(2_000)
   /// Longer than name servers usually keep an outdated answer.
   private static let patienceMilliseconds: UInt64 = TimeScale.scaled(60_000)
-  private static let otherSecretText = "has another --cluster-secret, or none"
+  private static let otherSecretText = "uses a different --cluster-secret, or none"
   private static let foreignText =
     "belongs to another cluster; empty the stores of the unwanted cluster, and its nodes will join the other cluster"
 
@@ -80,20 +80,22 @@ final class ClusterMonitor: @unchecked Sendable {
     guard let mine = try? ownDatabase(), case let base = host.node.base else { return nil }
     switch mine.role {
     case .member where host.driver.cards.isShutOut:
-      return "the members to admit it; if their `status` lists it as removed, it can join again with an empty store"
+      return "the members to admit it; if their `status` lists this node as "
+        + "removed, the node can join again with an empty store"
     case .member:
       let isToVote = (base.info.pendingIndexers + base.info.indexers.map(\.key)).contains(mine.writer)
       return isToVote && !base.activeIndexers.contains(mine.writer) ? "its vote in the cluster to take effect" : nil
     case .other:
       return (try? base.reading { try base.member(mine.writer) })?.isRemoved == true
-        ? "an operator: this node was removed or replaced; with an empty store, it would join as a new one" : nil
+        ? "an operator: this node was removed or replaced; give it an empty store to make it join as a new member" : nil
     case .new:
       let members = cluster.addresses.compactMap { targets[$0]?.reply?.database }
         .filter { $0.role == .member && !$0.isForeign(to: mine) }
       let reason: String? =
         own == nil
-        ? NamedCluster.notListedText : members.isEmpty ? "none answers" : members.map(\.refusal).first { !$0.isEmpty }
-      return "a member of --cluster to add it" + (reason.map { ": \($0)" } ?? ", which needs no command")
+        ? NamedCluster.notListedText
+        : members.isEmpty ? "no member answers" : members.map(\.refusal).first { !$0.isEmpty }
+      return "a member of --cluster to add it" + (reason.map { ": \($0)" } ?? ", which happens automatically")
     }
   }
 
@@ -105,11 +107,18 @@ final class ClusterMonitor: @unchecked Sendable {
   /// A member with an old secret would still admit whoever has that.
   var secretWaits: [NodeWait] {
     guard secretProblem == nil else {
-      return [NodeWait(.clusterSecret, "a valid file of --cluster-secret, and adds no node until then; see its log")]
+      return [
+        NodeWait(
+          .clusterSecret, "a valid --cluster-secret file, and adds no new node until then; see the node's log messages")
+      ]
     }
     let members = Set(host.gate.roster.cards.compactMap(\.contact?.addresses.first))
     return targets.filter { $1.problem == Self.otherSecretText }.map { "\($0.key)" }.filter(members.contains).sorted()
-      .map { NodeWait(.clusterSecret, "the member at \($0) to get the same --cluster-secret; it has another, or none") }
+      .map {
+        NodeWait(
+          .clusterSecret,
+          "the member at \($0) to get the same --cluster-secret; that member has a different secret, or none")
+      }
   }
 
   func answer(_ call: RPCCall) -> RPCOutcome {
@@ -189,19 +198,19 @@ final class ClusterMonitor: @unchecked Sendable {
     case .failure(let problem):
       guard exchange(&secretProblem, with: problem) != problem else { return nil }
       forgetProbes()
-      reporter.notice("\(problem.text); I add no node until that is corrected", event: "cluster")
+      reporter.notice("\(problem.text); no new node is added until that is corrected", event: "cluster")
       return nil
     case .success(let keys):
       let hadProblem = secretProblem.take() != nil
       guard keys != proving?.keys else {
-        if hadProblem { reporter.notice("the cluster secret is back", event: "cluster") }
+        if hadProblem { reporter.notice("the file with the cluster secret is valid again", event: "cluster") }
         return proving?.pool
       }
       if proving != nil {
         forgetProbes()
         host.gate.vouched.subtract(exchange(&vouched, with: []))
         host.gate.review()
-        reporter.notice("I use the changed cluster secret", event: "cluster")
+        reporter.notice("the cluster secret has changed, and this node now uses the new secret", event: "cluster")
       }
       proving = (keys, cluster.connections(with: keys, on: loop))
       return proving?.pool
@@ -227,7 +236,7 @@ final class ClusterMonitor: @unchecked Sendable {
     if finding == .otherSecret { return Self.otherSecretText }
     guard let reply = finding.reply, let theirs = reply.database else { return "" }
     if reply.process == cluster.process {
-      if let own, own != address { return "leads to this node, and so does \(own)" }
+      if let own, own != address { return "is an address of this node, and so is \(own)" }
       own = address
       guard exchange(&advertised, with: "\(address)") != advertised else { return "" }
       onAdvertise("\(address)")
@@ -264,13 +273,16 @@ final class ClusterMonitor: @unchecked Sendable {
       else { return }
       host.tick { driver.committed(at: now) }
       let replaced = plan.replaced.map { " in place of \(KeyIdentifier.encode($0))" }.joined(separator: " and")
-      reporter.notice("I have added \(KeyIdentifier.encode(theirs.writer)) at \(address)\(replaced)", event: "cluster")
+      reporter.notice(
+        "Added the member \(KeyIdentifier.encode(theirs.writer)) at \(address)\(replaced)", event: "cluster")
       warnIfBackupsEnd(with: plan.replaced, successor: theirs.writer)
-      if !cluster.addresses.contains(address) { reporter.notice("add \(address) to my --cluster", event: "cluster") }
+      if !cluster.addresses.contains(address) {
+        reporter.notice("add \(address) to the --cluster list of this node", event: "cluster")
+      }
     } catch {
       let text = (error as? ClusterAdmission.Refusal)?.text ?? "\(RegistryFailure(error))"
       guard exchange(&target.refusal, with: text) != text else { return }
-      reporter.notice("I cannot add the new node at \(address) yet: \(text)", event: "not-added")
+      reporter.notice("Cannot add the new node at \(address) yet: \(text)", event: "not-added")
     }
   }
 

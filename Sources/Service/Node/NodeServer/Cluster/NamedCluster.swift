@@ -20,7 +20,7 @@ package struct NamedCluster: Sendable {
   }
 
   static let method = "cluster.probe"
-  static let notListedText = "no address of --cluster leads to this node"
+  static let notListedText = "none of the addresses in --cluster reaches this node"
   private static let timeoutMilliseconds: UInt64 = 5_000
 
   /// Sorted, so that all nodes agree on the first.

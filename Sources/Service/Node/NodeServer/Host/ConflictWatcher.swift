@@ -145,7 +145,8 @@ package final class ConflictWatcher: @unchecked Sendable {
   private func log() {
     if case let count = index.uncheckedCount, exchange(&loggedUncheckedCount, with: count) < count {
       reporter.notice(
-        "A merge may have replaced writes whose history this node has compacted. Run `ab-linearize conflicts` at another node",
+        "A merge may have overwritten writes, but this node has compacted the history that "
+          + "would show it. Run `ab-linearize conflicts` at another node",
         event: "conflicts")
       lastLine = TransportLoop.now
     }
@@ -156,7 +157,8 @@ package final class ConflictWatcher: @unchecked Sendable {
       new.refused - min(new.refused, old.refused), new.replaced - min(new.replaced, old.replaced)
     )
     reporter.notice(
-      "A merge has lost writes: \(new.text). `ab-linearize conflicts` lists them", event: "conflicts", remedyAt: .here)
+      "Writes were lost when the members' logs were merged: \(new.text). `ab-linearize conflicts` lists them",
+      event: "conflicts", remedyAt: .here)
     lastLine = TransportLoop.now
   }
 }

@@ -152,7 +152,7 @@ package final class IndexUpdater: @unchecked Sendable {
         // A new node has the head of the view before its blocks.
         let isWaiting = error is LogError || error is MerkleError
         if !isWaiting, !exchange(&hasFailed, with: true) {
-          reporter.problem("the index for reading is behind, so searches are slow: \(error)")
+          reporter.problem("cannot update the query index, so searches are slow: \(error)")
         }
         usleep(isWaiting ? 5 * Self.pauseMicroseconds : Self.retryMicroseconds)
         self.goal.change { $0 = $0 ?? goal }

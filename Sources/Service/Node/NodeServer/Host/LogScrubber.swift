@@ -151,9 +151,10 @@ final class LogScrubber: @unchecked Sendable {
     save(next)
     let text = lost.first.map {
       $0.isEmpty
-        ? "The head of \(name) is damaged" : "Block \($0.lowerBound) of \(name) is damaged, so I fetch it again"
+        ? "The head of \(name) is damaged"
+        : "Block \($0.lowerBound) of \(name) is damaged, and is being downloaded again"
     }
-    reporter.notice(text ?? "I have repaired damage in \(name)", event: "log-damaged")
+    reporter.notice(text ?? "Repaired damage in \(name)", event: "log-damaged")
   }
 
   private func removeRecoveredLosses(in store: Corestore) throws {

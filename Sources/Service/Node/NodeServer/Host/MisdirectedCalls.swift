@@ -15,10 +15,10 @@ struct MisdirectedCalls {
 
   static let wait = NodeWait(
     .wrongDatabase,
-    "an operator: its database has no other member and was never written to, but others keep calling its address for "
-      + "another server key. If this machine was a member of their database, stop the node, move its store aside, and start "
-      + "it with --no-create and --join with a token of `registry-admin invite` from a member; otherwise correct the "
-      + "callers")
+    "an operator: this node's database has no other member and was never written to, but callers keep "
+      + "expecting a different server key at its address. If this machine was a member of their database, stop "
+      + "the node, move its store aside, and start it with --no-create and with --join and an invitation from "
+      + "`registry-admin invite` at a member; otherwise correct the callers")
 
   private var count = 0
   private var firstTime: UInt64 = 0

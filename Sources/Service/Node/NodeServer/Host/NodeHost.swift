@@ -121,14 +121,15 @@ package final class NodeHost: @unchecked Sendable {
     initialFetch = InitialFetch(self, at: TransportLoop.now)
     if orders, node.base.isRecovering {
       reporter.notice(
-        "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
+        "The end of this node's log may be lost. The node writes nothing until its peers confirm where the log ends",
+        event: "recovering")
     }
     let hasLostDatabase = node.base.isRecovering && node.base.info.members == 0
     let knowsNoPeer = joined == nil && configuration.peers.isEmpty && configuration.cluster == nil
     if hasPeers, hasLostDatabase, knowsNoPeer, configuration.addresses == nil {
       reporter.warning(
-        "the node has lost its database, and listens only on loopback: members on other machines need its --listen, "
-          + "or it needs --peer KEY@ADDRESS", event: "loopback-only")
+        "the node has lost its database, and listens only on loopback, so members on other machines "
+          + "cannot reach it: start it with --listen, or with --peer KEY@ADDRESS", event: "loopback-only")
     }
   }
 

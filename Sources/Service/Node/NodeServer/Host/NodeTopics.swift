@@ -38,7 +38,7 @@ final class NodeTopics {
     switch search {
     case .failure(let failure)?: NodeWait(.dht, "the DHT in which to find other nodes: \(failure)")
     case .success(0)?: NodeWait(.peers, "another node that announces this registry in the DHT")
-    case .success?: NodeWait(.peers, "an answer of the nodes that announce this registry in the DHT")
+    case .success?: NodeWait(.peers, "an answer from the nodes that announce this registry in the DHT")
     case nil: nil
     }
   }

@@ -43,6 +43,6 @@ struct DamageWatch {
     var status = stat()
     guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
     let line = (readStateFile(path) ?? []).prefix { $0 != 10 }
-    return line.isEmpty ? "`snapshots check` names it" : SafeText.line(String(decoding: line, as: UTF8.self))
+    return line.isEmpty ? "`snapshots check` shows the details" : SafeText.line(String(decoding: line, as: UTF8.self))
   }
 }

@@ -56,7 +56,7 @@ final class JobScheduler {
     let (before, time) = (state, SystemClock.milliseconds())
     collectResults(at: now, time)
     if let folder = jobs.backupTarget?.folder, let finding = damage.tick(in: folder, at: now) {
-      reporter.problem("the backup folder has damage: \(finding)")
+      reporter.problem("the backup folder is damaged: \(finding)")
     }
     if jobs.backupTarget != nil { startBackupIfDue(at: now, time) }
     markHistory(at: now, time)
@@ -106,7 +106,7 @@ final class JobScheduler {
   // MARK: Backups
 
   private func startBackupIfDue(at now: UInt64, _ time: UInt64) {
-    backupDelay = folderCheck == nil ? nil : "the check of its folder"
+    backupDelay = folderCheck == nil ? nil : "the check of the backup folder"
     guard backup == nil, folderCheck == nil, state.backup.isDailyRunDue(at: time) || damage.isBackupDue(at: now),
       !state.backup.isPaused(at: time), mayStart(beside: compaction?.run)
     else { return }

@@ -44,7 +44,7 @@ package final class Reporter: Sendable {
   /// Reports that the default address cannot be used.
   func fellBack(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
     notice(
-      "cannot listen on \(standard): \(reason); using \(address) this time, --listen sets a fixed address",
+      "cannot listen on \(standard): \(reason); using \(address) this time; pass --listen to set a fixed address",
       event: "other-address")
   }
 
@@ -52,7 +52,9 @@ package final class Reporter: Sendable {
   func foundNoPeers() {
     guard !isJSON else { return }
     write(
-      .hint("to connect to another node, give --peer KEY@ADDRESS as that node prints it, or give both the same --dht"))
+      .hint(
+        "to connect to another node, pass --peer KEY@ADDRESS as that node "
+          + "prints it, or give both nodes the same --dht"))
   }
 
   /// Reports an address of the HTTP server.
@@ -105,17 +107,22 @@ package final class Reporter: Sendable {
       say("the database view key is now \(text)", ["event": "view", "viewKey": .string(text)])
     case .fastForward(let from, let to):
       say(
-        "fast-forward from system length \(from) to \(to)",
+        "fast-forward: skipping ahead in the system log from length \(from) to \(to)",
         ["event": "fast-forward", "from": .integer(Int64(from)), "to": .integer(Int64(to))])
     case .refusedLog(let key):
       let text = KeyIdentifier.encode(key)
       say(
-        "a peer asks for the log \(text), which does not belong to the registry; --share \(text) lets peers have it",
+        "a peer asks for the log \(text), which does not belong to the "
+          + "registry; to let peers download it, pass --share \(text)",
         ["event": "unshared", "log": .string(text)])
     case .introduced(let card):
       // Later messages show the name next to the node's keys.
       names.withLock { $0.add(card) }
-      if isVerbose { notice("heard of \(KeyIdentifier.encode(card.writer)), \(card.software)", event: "introduced") }
+      if isVerbose {
+        notice(
+          "received a heartbeat from \(KeyIdentifier.encode(card.writer)), which runs \(card.software)",
+          event: "introduced")
+      }
     case .silent(let card): member(card, isSilent: true)
     case .heardAgain(let card): member(card, isSilent: false)
     case .failed(.store(let text, let remedy, _)): problem("the store failed: \(text)", hint: remedy)
@@ -128,7 +135,7 @@ package final class Reporter: Sendable {
   private func member(_ card: NodeCard, isSilent: Bool) {
     let key = KeyIdentifier.encode(card.writer)
     say(
-      "the member \(key) is \(isSilent ? "silent" : "heard of again")",
+      "the member \(key) is \(isSilent ? "silent" : "sending heartbeats again")",
       [
         "event": .string(isSilent ? "silent" : "heard-again"), "writer": .string(key),
         "name": .string(card.name.description),

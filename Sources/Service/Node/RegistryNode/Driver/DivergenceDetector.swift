@@ -124,7 +124,7 @@ final class DivergenceDetector {
     } else if isOutnumbered, isChanged {
       try base.recompute()
       record.fingerprint = fingerprint
-      onNotice("My programs have changed, so I have computed the unsigned part of the view again", "recomputed")
+      onNotice("This node's programs have changed, so it has recomputed the unsigned part of the view", "recomputed")
     }
     let view = try base.view(RegistryView.name)
     if record.parting != nil || view.signedLength == view.length {
@@ -135,7 +135,7 @@ final class DivergenceDetector {
     }
     if record != stored { try node.save(record) }
     if let entry = record.parting, stored.parting == nil {
-      onNotice("My view differs from that of the majority, first at \(node.text(of: entry))", "diverged")
+      onNotice("This node's view differs from the view of the majority, first at \(node.text(of: entry))", "diverged")
     }
     try base.setAbstains(abstains(record, isOutnumbered: isOutnumbered))
     if !isOutnumbered, record.state == .sound, !awaitsPrograms { nextDeadline = nil }
@@ -149,17 +149,17 @@ final class DivergenceDetector {
     let cause: String
     if let missing = node.missingProgramsText {
       // Only the operator can end this wait.
-      cause = "I have the programs of the schema; \(missing)"
+      cause = "it has the programs of the schema; \(missing)"
     } else if now < since + 2 * Self.pollMilliseconds {
       return
     } else if awaitsViews {
-      cause = "I have fetched the whole view"
+      cause = "it has downloaded the whole view"
     } else if base.canApplyAll() {
-      cause = "I have checked that I compute the same view as the others"
+      cause = "it has checked that it computes the same view as the other members"
     } else {
-      cause = "I have the programs of the schema; `registry-admin status` names them"
+      cause = "it has the programs of the schema; `registry-admin status` lists them"
     }
-    if voteWait?.causes.insert(cause).inserted == true { onNotice("I get my vote when \(cause)", "no-vote") }
+    if voteWait?.causes.insert(cause).inserted == true { onNotice("This node can vote once \(cause)", "no-vote") }
   }
 
   /// Whether the node should abstain. JavaScript indexers choose a quorum before they check its signatures, so a wrong
@@ -206,7 +206,8 @@ final class DivergenceDetector {
   private func giveUp() -> DivergenceRecord.State {
     wantedBlocks = []
     onNotice(
-      "I lack blocks or a program to check that I compute the same view as the one that I have fetched", "unchecked")
+      "Cannot check that this node computes the same view as the view it has "
+        + "downloaded, because blocks or a program are missing", "unchecked")
     return .sound
   }
 }

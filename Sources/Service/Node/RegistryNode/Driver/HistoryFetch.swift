@@ -105,13 +105,14 @@ final class HistoryFetch {
   private func endRound(hasRoom: Bool, at now: UInt64) {
     guard !startsOver else { return }
     if missed.isEmpty {
-      if hasFetched { onNotice("I have fetched the older writes that I had skipped", "history") }
+      if hasFetched { onNotice("This node has downloaded the older writes that it had skipped", "history") }
       (nextDeadline, hasFetched, hasReportedLack) = (nil, false, false)
       return
     }
     if delay >= Self.delayMilliseconds.reported || !hasRoom, !exchange(&hasReportedLack, with: true) {
-      let condition = hasRoom ? "a peer has them" : "the disk has more room"
-      onNotice("I lack some older writes, and fetch them when \(condition). No record is affected", "history")
+      let condition = hasRoom ? "a peer has them" : "the disk has more free space"
+      onNotice(
+        "This node lacks some older writes, and will download them when \(condition). No record is affected", "history")
     }
     rest(at: now)
   }

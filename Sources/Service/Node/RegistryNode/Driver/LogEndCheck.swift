@@ -55,7 +55,8 @@ struct LogEndCheck {
   }
 
   private static let unconfirmedNotice =
-    "No peer has confirmed the end of my log since a reboot or move. I accept writes, and vote once a peer has confirmed it"
+    "No peer has confirmed where this node's log ends since a reboot or move. The node "
+    + "accepts writes, but votes only after a peer has confirmed that"
 
   private enum Finding {
     /// No peer that counts has more of the log.

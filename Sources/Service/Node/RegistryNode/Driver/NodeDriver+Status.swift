@@ -108,7 +108,7 @@ extension NodeDriver {
     if let displacement { return .init(displacement) }
     if let problem, programProblem == nil, !haveCallsFailed || !canWrite(at: now) { return .init(problem) }
     if let lockedOutTime, now >= lockedOutTime + Self.lockMilliseconds, !isWriteLockFree {
-      return .init("another process has been writing to it for \((now - lockedOutTime) / 1_000) s")
+      return .init("another process has been writing to the store for \((now - lockedOutTime) / 1_000) s")
     }
     if case .storeFailed(let reason) = node.base.obstacle { return .init(reason) }
     return nil

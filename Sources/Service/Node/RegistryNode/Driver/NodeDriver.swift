@@ -184,19 +184,23 @@ public final class NodeDriver {
     order?.onEvent = { [unowned self] in onEvent?($0) }
     order?.divergence.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.adoption.onDeletion = { [unowned self] count in
-      onNotice("I have deleted \(counted(count, "old block")) of a view, whose hashes no peer has kept", "history")
+      onNotice(
+        "Deleted \(counted(count, "old block")) of a view, because no peer "
+          + "has kept the hashes needed to verify such blocks", "history")
     }
     replicator.onPeerBeforeCut = { [unowned self] stream in
       let peer = stream.remotePublicKey.map { "the peer \(KeyIdentifier.encode($0))" } ?? "a peer"
       onNotice(
-        "I cannot upgrade \(peer): its logs end before the history that I keep. A node or tool of hypertools catches up "
-          + "by itself; a JavaScript peer needs another peer or an empty storage", "peer-before-cut")
+        "Cannot bring \(peer) up to date: its logs end before the oldest history that this node keeps. A "
+          + "hypertools node or tool catches up by itself; a JavaScript peer needs another peer or an empty storage",
+        "peer-before-cut")
     }
     replicator.onUnconnectedHead = { [unowned self] log, length in
       guard log.key == node.localKey else { return }
       onNotice(
-        "My peers have more of my own log than its \(counted(length, "entry", "entries")) here, and lack the hashes to compare "
-          + "those. I take their log. If I have taken writes since this store went back in time, those writes are lost",
+        "The peers have a longer copy of this node's log than the "
+          + "\(counted(length, "log entry", "log entries")) stored here, and lack the hashes to compare the "
+          + "two. The node adopts their copy. Any writes that it accepted since its store was rolled back are lost",
         "log-replaced")
     }
     order?.divergence.card = { [unowned self] in card(of: $0) }

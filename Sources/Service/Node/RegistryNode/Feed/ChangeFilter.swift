@@ -16,9 +16,11 @@ package struct ChangeFilter: Sendable {
   package init(_ collection: RecordCollection?, prefix: String?, withVersions: Bool = false) throws(FormError) {
     (self.collection, self.prefix, self.withVersions) = (collection, prefix ?? "", withVersions)
     guard !self.prefix.isEmpty else { return }
-    guard let collection else { throw FormError("a prefix needs a collection") }
+    guard let collection else { throw FormError("a prefix can be used only together with a collection") }
     guard collection.key.first?.holdsStrings == true else {
-      throw FormError("a prefix needs a key that begins with a text, and that of \(collection.name) does not")
+      throw FormError(
+        "cannot filter the collection \(collection.name) by a prefix, "
+          + "because the first field of its key is not a string")
     }
   }
 

@@ -17,8 +17,8 @@ extension RegistryService {
   /// suspended waits for them once.
   func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
     guard let since = try request.members(Query.feedMembers)["since"], since.string != nil || since.unsigned != nil
-    else { throw FormError("expected a position, or now").inside("since") }
-    if let prefix = request["prefix"], prefix.string == nil { throw FormError("expected a text").inside("prefix") }
+    else { throw FormError("expected a position in the change feed, or \"now\"").inside("since") }
+    if let prefix = request["prefix"], prefix.string == nil { throw FormError("expected a string").inside("prefix") }
     var cursor = ChangeCursor(
       after: since == "now" ? nil : try ChangePosition(since.string ?? since.text()),
       try ChangeFilter(collection, prefix: request["prefix"]?.string), isOnlySigned: true)
@@ -45,11 +45,13 @@ extension RegistryService {
     let (position, source) = (try ChangePosition(text.string ?? text.text()).asSigned, try ChangeSource(node))
     let match = try source.match(position)
     if match != .lost, position.length > source.signedLength, try !isConfirmed(call.state) || match == .unsigned {
-      throw RegistryFailure.refused("The node has not got the signatures up to \(position) yet", .catchingUp)
+      throw RegistryFailure.refused(
+        "The node has not yet received the signatures up to position \(position)", .catchingUp)
     }
     guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {
       throw RegistryFailure.refused(
-        "The state at \(position) was compacted, or belongs to another history; begin again from the current position (now)",
+        "The state at position \(position) was removed by compaction, or belongs to "
+          + "another history; begin again from the current position (now)",
         .stateGone)
     }
     guard let records = try node.records.at(position.length) else {
@@ -57,7 +59,8 @@ extension RegistryService {
     }
     guard try !node.records.hadPredecessor(of: collection, at: position.length) else {
       throw RegistryFailure.refused(
-        "The collection of \(position) has been dropped; begin again from the current position (now)", .stateGone)
+        "The collection has been dropped since position \(position); begin again from the current position (now)",
+        .stateGone)
     }
     return (records, try node.records.definition(at: position.length).collection(collection.fullName) ?? collection)
   }

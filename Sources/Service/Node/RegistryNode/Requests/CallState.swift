@@ -61,7 +61,7 @@ package final class CallState: @unchecked Sendable {
     // A node that lacks its list of members still knows its own log.
     guard goal == nil, status.writers != nil || status.localKey != node.localKey else { return }
     guard status.baseKey == node.base.key, let writers = status.writers else {
-      throw .refused("The status names no writers of this registry", .badRequest)
+      throw .refused("The status in the request lists no writers of this registry", .badRequest)
     }
     goal = SigningGoal(writers.filter { !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) })
     writer = status.localKey
@@ -84,8 +84,9 @@ package final class CallState: @unchecked Sendable {
     let fate = try entry.map(node.base.fate)
     guard isRemoved ? fate == .applied : fate != .skipped else {
       throw RegistryFailure.refused(
-        "The node \(isRemoved ? "is not a writer any more" : "was not a writer for a while"), "
-          + "so what it has stored last may not count", .notWritable)
+        "The node "
+          + "\(isRemoved ? "is not a writer any more" : "was not a writer for a while"), so its latest stored "
+          + "writes may not take effect", .notWritable)
     }
     return isReached
   }

@@ -16,7 +16,7 @@ struct ConsistencyGuard {
       throw .refused("\(call.method) is a write, and a consistency can be chosen only for a read", .badRequest)
     }
     if options.countsOnce, need != .write || NodeMethod(rawValue: call.method) == .useInvitation {
-      throw .refused("\(call.method) changes no records, and takes no idempotency key", .badRequest)
+      throw .refused("\(call.method) changes no records, so it cannot have an idempotency key", .badRequest)
     }
   }
 
@@ -148,7 +148,8 @@ struct ConsistencyGuard {
     guard options.consistency == .fresh || options.consistency == .settled else { return }
     guard try !service.isConfirmed(call.state), options.consistency == .fresh else { return }
     throw RegistryFailure.refused(
-      "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
+      "A fresh read must be confirmed by a majority of the indexers, but "
+        + "JavaScript nodes and earlier releases do not support that",
       .memberInDoubt)
   }
 }

@@ -71,8 +71,10 @@ enum MethodHandler: Sendable {
     guard try batch.isNew(.model(operation)) else { return }
     switch operation {
     case .noteCopies: throw RegistryFailure.refused("Only a node can report its own replicas", .badRequest)
-    case .redirect: throw RegistryFailure.refused("Only a node moves the former names of a model", .badRequest)
-    case .showMain: throw RegistryFailure.refused("Only a node makes a drive for main", .badRequest)
+    case .redirect:
+      throw RegistryFailure.refused("Only a node, not a caller, can redirect the former names of a model", .badRequest)
+    case .showMain:
+      throw RegistryFailure.refused("Only a node, not a caller, can create a drive for the branch main", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
     case .moveRefs(_, let moves):
       for move in moves where move.expected == nil {
@@ -80,7 +82,8 @@ enum MethodHandler: Sendable {
       }
     case .asSeen(let seen):
       guard case .model(let inner)? = try? Definition.registry.carried(by: seen) else {
-        throw RegistryFailure.refused("A caller's as-seen has delete-version or rename-model in it", .badRequest)
+        throw RegistryFailure.refused(
+          "An as-seen operation from a caller must contain delete-version or rename-model", .badRequest)
       }
       return try batch.append(inner, as: seen)
     case .deleteVersion, .renameModel, .undelete, .emptyTrash: break
@@ -96,7 +99,7 @@ enum MethodHandler: Sendable {
         { batch, bytes in
           // A caller that sends nothing takes the method for a command, and might repeat it.
           if case .program = method, bytes.isEmpty {
-            throw RegistryFailure.undecodable("An operation takes JSON, at least {}")
+            throw RegistryFailure.undecodable("The request is empty, but an operation requires JSON, at least {}")
           }
           let json = try Self.json(bytes)
           if case .write = method { batch.context.needsRecords = try WrittenRecords.areAsked(in: json) }
@@ -141,7 +144,7 @@ enum MethodHandler: Sendable {
   }
 
   private static func decode<T: CompactDecodable>(_ bytes: [UInt8]) throws(RegistryFailure) -> T {
-    guard !isJSON(bytes) else { throw .undecodable("The request is JSON, but this method takes a binary one") }
+    guard !isJSON(bytes) else { throw .undecodable("The request is JSON, but this method requires a binary request") }
     do { return try T(decoding: bytes) } catch { throw .undecodable("\(error)") }
   }
 

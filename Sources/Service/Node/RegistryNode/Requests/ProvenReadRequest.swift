@@ -40,7 +40,7 @@ extension ProvenReadRequest: CompactCodable {
   package init(from reader: inout Reader) throws(DecodingError) {
     (view, length, reads) = (try reader.fixed32(), try reader.uint(), try reader.array(minimumSize: 3))
     guard (1...Self.maximumReadCount).contains(reads.count) else {
-      throw .invalid("A question has \(reads.count) reads")
+      throw .invalid("A request for proofs must have 1 to \(Self.maximumReadCount) reads, not \(reads.count)")
     }
   }
 }

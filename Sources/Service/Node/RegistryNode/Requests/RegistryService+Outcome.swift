@@ -31,9 +31,11 @@ extension RegistryService {
       }
     }
     throw fate == .skipped
-      ? RegistryFailure.refused("The write had no effect: its node was no member at its place in the order", .ignored)
+      ? RegistryFailure.refused(
+        "The write had no effect: the node that accepted it was not a member at the write's place in the order",
+        .ignored)
       : RegistryFailure.refused(
-        "The write held unless its node had been removed, and this node lacks the history that would tell; "
-          + "a node that has compacted less may know", .fateUnknown)
+        "The outcome is unknown: the write took effect unless its node had been removed, and this "
+          + "node lacks the history to check that; ask a node that keeps more history", .fateUnknown)
   }
 }

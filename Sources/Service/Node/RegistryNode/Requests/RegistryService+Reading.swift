@@ -38,7 +38,7 @@ extension RegistryService {
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let plans = query.plans
-    guard !plans.isEmpty else { throw FormError("after: expected the value of next from the previous count") }
+    guard !plans.isEmpty else { throw FormError("after: expected the value of the field next from the previous count") }
     do {
       let executor = try QueryExecutor(plans, in: records, onlyCounts: kind == "count")
       return try kind == "explain" ? executor.plan.json.utf8() : advance(executor, in: records, for: call).bytes()
@@ -71,7 +71,7 @@ extension RegistryFailure {
   /// Refuses a query whose answer would lack records.
   package static func incompleteIndex(of range: RecordRange) -> RegistryFailure {
     .refused(
-      "The index \(range.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
-        + "running, run it again", .indexIncomplete)
+      "The index \(range.index?.name ?? "") is not complete yet; unless "
+        + "`registry-admin schema set` is still running, run that command again", .indexIncomplete)
   }
 }

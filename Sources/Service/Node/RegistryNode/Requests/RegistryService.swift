@@ -248,7 +248,7 @@ public final class RegistryService {
     )
     if definition.isRegistry, let ofRegistry { return ofRegistry }
     if call.method == DatabaseMethod.describe.name, node.base.info.members == 0 {
-      throw Wait.blocks("The node has not got the first log entry yet, which says what database it is")
+      throw Wait.blocks("The node has not yet received the first log entry, which defines the database")
     }
     let method = definition.method(call.method)
     if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
@@ -274,7 +274,7 @@ public final class RegistryService {
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw RegistryFailure.refused(
-        "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
+        "The request has \(call.value.count) bytes, but the limit is \(Self.maximumOperationSize)", .tooLarge)
     }
     try ConsistencyGuard(service: self, call: call).check(need)
     return handler

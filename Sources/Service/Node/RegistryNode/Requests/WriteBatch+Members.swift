@@ -35,7 +35,9 @@ extension WriteBatch {
   /// has not proved that it owns that log.
   mutating func useInvitation(_ request: [UInt8]) throws {
     guard !isReadingOnly else { throw Wait.otherWriter }
-    guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
+    guard let key = Fixed32(Array(request.prefix(32))) else {
+      throw RegistryFailure.undecodable("The request lacks the key of a writer")
+    }
     context.notes?.names = [.string(KeyIdentifier.encode(key))]
     var invitations = try Invitations(of: node)
     guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {

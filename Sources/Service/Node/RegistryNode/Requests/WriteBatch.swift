@@ -102,7 +102,7 @@ package struct WriteBatch {
   package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
-        "no space left for the store: the rest of its disk stays for deleting and voting",
+        "no space left for the store: the rest of the disk is reserved for deleting and voting",
         remedy: remedyForFullDisk, isDamaged: false)
     }
     var operations = try asked.map { try asSeen($0) }
@@ -276,7 +276,7 @@ package struct WriteBatch {
     let deletesModel = changes.contains { $0.deletedModel != nil }
     if deletesModel, hasPatch || context.needsRecords {
       throw RegistryFailure.refused(
-        "One write cannot both \(hasPatch ? "patch" : "return") and delete entries", .badRequest)
+        "A write that deletes entries cannot also \(hasPatch ? "patch" : "return") records", .badRequest)
     }
     let replies =
       try context.needsRecords
@@ -336,7 +336,7 @@ package struct WriteBatch {
     let fits = (try? ModelOperation(decoding: operation.encoded())) != nil
     if fits, countsOnce { return try append(operation) }
     guard var entry = old else { throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry) }
-    guard holder == nil else { throw RegistryFailure.refused("There already is an entry \(names.newName)", .nameTaken) }
+    guard holder == nil else { throw RegistryFailure.refused("The entry \(names.newName) already exists", .nameTaken) }
     // Another member may be taking the name, or adding the first version. Only `rename-model` looks at that in the common order.
     let notes = VersionTable(records.bee)
     if fits, try node.base.info.members > 1 || !notes.isEmpty(),

@@ -30,7 +30,7 @@ package struct HistorySize: Sendable, Equatable {
   /// - Parameter place: words that say where to run the command.
   package func advice(place: String = "") -> String {
     let isMostlyHashes = hashes > blocks
-    let amount = "about \(sizeText(isMostlyHashes ? blocks + hashes : blocks)) of the store are history"
+    let amount = "history takes up about \(sizeText(isMostlyHashes ? blocks + hashes : blocks)) of the store"
     return amount + (isMostlyHashes ? ", mostly hashes" : "")
       + ": `registry-admin compact --keep-changes N\(isMostlyHashes ? " --drop-hashes" : "")`\(place) "
       + "deletes all but the last N changes"
