@@ -11,7 +11,7 @@ extension AbLinearize: ToolHelp {
     "order": """
     Print the log entries of the database as text:
       ab-linearize order --text
-    Print them as JSON, each with its operation and its writer's name:
+    Print the log entries as JSON, with their operations and writers:
       ab-linearize order --decode
     """,
     "status": """
@@ -23,9 +23,9 @@ extension AbLinearize: ToolHelp {
     "conflicts": """
     List the writes that were lost, as after a partition:
       ab-linearize conflicts
-    Save repairs of the open ones, to choose some and send them:
+    Save requests that repair the open conflicts, to review and send later:
       ab-linearize conflicts --requests >again.jsonl
-    Save the requests that give up all lost writes:
+    Save requests that dismiss all open conflicts without a repair:
       ab-linearize conflicts --dismissals >dismiss.jsonl
     """,
     "explain": """
@@ -58,7 +58,7 @@ extension AbLinearize: ToolHelp {
       ab-linearize read --input ann --input ben --checkpoint seen --text
     """,
     "causal": """
-    Print the ten newest entries of the logs ann and ben:
+    Print the ten newest log entries of the logs ann and ben:
       ab-linearize causal --input ann --input ben --limit 10 --text
     """,
     "clock": """

@@ -7,7 +7,8 @@ struct AbLinearize: ToolCommand {
     commandName: "ab-linearize",
     abstract: "Merge the logs of several writers into one order, and explain that order.",
     discussion:
-      "A base is a set of such logs; every database is one. A view is a log that is computed from their order.",
+      "A base is a set of logs that are merged into one order; every database is a "
+      + "base. A view is a log that is computed from that order.",
     version: Version.current,
     subcommands: [
       OrderCommand.self, StatusCommand.self, ConflictsCommand.self, ExplainCommand.self, GraphCommand.self,

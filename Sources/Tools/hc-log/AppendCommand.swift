@@ -15,13 +15,16 @@ struct AppendCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("text"),
-    help: "Read UTF-8, UTF-16 or UTF-32 text, and store its lines as UTF-8 without byte order mark and CR.")
+    help:
+      "Read UTF-8, UTF-16 or UTF-32 text, and store each line as UTF-8, without a byte order mark or carriage return.")
   var text = false
 
-  @Flag(name: .customLong("whole"), help: "Each file is one record.")
+  @Flag(name: .customLong("whole"), help: "Append each file as a single block.")
   var whole = false
 
-  @Flag(name: .customLong("stream"), help: "Append the blocks in records of hc-stream(5), lines or frames.")
+  @Flag(
+    name: .customLong("stream"),
+    help: "Read hc-stream(5) records, as JSON lines or binary frames, and append the blocks that they contain.")
   var stream = false
 
   @Option(
@@ -38,7 +41,8 @@ struct AppendCommand: ParsableCommand {
 
   @Option(
     name: .customLong("skip"),
-    help: ArgumentHelp("Skip the first records of the input: those that an earlier run appended.", valueName: "n"))
+    help: ArgumentHelp(
+      "Skip the first n records of the input, for example to resume an interrupted run.", valueName: "n"))
   var skip: UInt64 = 0
 
   @Flag(name: .customLong("acks"), help: "Print the log's length after each commit.")
@@ -47,7 +51,7 @@ struct AppendCommand: ParsableCommand {
   @Argument(help: "The log: its name or key.")
   var log: LogReference
 
-  @Argument(help: "Files to read; - or none means standard input.", completion: .file())
+  @Argument(help: "The files to read (default, or -: standard input).", completion: .file())
   var file: [String] = []
 
   func validate() throws {
@@ -57,7 +61,7 @@ struct AppendCommand: ParsableCommand {
     if from != nil, !stream { throw ValidationError("--from needs --stream") }
     if batch < 1 { throw ValidationError("--batch must be at least 1") }
     if !(0...Hypercore.maximumBlockSize ~= limit.bytes) {
-      throw ValidationError("--limit is at most \(SizeArgument(bytes: Hypercore.maximumBlockSize))")
+      throw ValidationError("--limit must be at most \(SizeArgument(bytes: Hypercore.maximumBlockSize))")
     }
   }
 
@@ -74,8 +78,8 @@ struct AppendCommand: ParsableCommand {
     if try unlessAbsent({ try Drive.isDrive(target, in: store) }) == true {
       throw ToolError(
         .refused,
-        "\(log.text) is the list of files of a drive, and appending other data would make that list unreadable",
-        hint: "\(here: "hc-drive put DRIVE PATH FILE") adds a file")
+        "the log \(log.text) holds a drive's list of files, and appending other data would make that list unreadable",
+        hint: "\(here: "hc-drive put DRIVE PATH FILE") adds a file to a drive")
     }
     try log.rememberNamespace(in: store)
     let output = Output.standard()
@@ -118,13 +122,13 @@ struct AppendCommand: ParsableCommand {
       }
     }
     guard skipped < skip else { return }
-    throw ToolError(.usage, "the input has only \(counted(skipped, "record")), fewer than --skip")
+    throw ToolError(.usage, "cannot skip \(counted(skip, "record")), because the input has only \(skipped)")
   }
 
   private func partlyDone(_ error: any ToolErrorConvertible, _ count: UInt64) -> PartlyDone {
-    let passed = skip > 0 ? ", after \(counted(skip, "skipped one"))" : ""
+    let passed = skip > 0 ? ", after skipping \(skip)" : ""
     return PartlyDone(
-      error, done: "\(counted(count, "record is", "records are")) in \(log.text)\(passed), and none after them",
+      error, done: "only \(counted(count, "record was", "records were")) appended to the log \(log.text)\(passed)",
       next: "to append the rest, give the same input again with --skip \(skip + count)")
   }
 }

@@ -8,7 +8,7 @@ import ToolKit
 
 struct ClearCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "clear", abstract: "Delete blocks of a log from this store; its length and hashes stay.")
+    commandName: "clear", abstract: "Delete blocks of a log from this store, keeping its length and hashes.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -24,12 +24,16 @@ struct ClearCommand: ParsableCommand {
   @Argument(help: "The log: its name or key.")
   var log: LogReference?
 
-  @Argument(help: ArgumentHelp("The blocks: 3..7, 3.., ..7, .. or one.", valueName: "range"))
+  @Argument(
+    help: ArgumentHelp(
+      "The blocks to delete: a range (3..7, 3.., ..7), one block number, or .. for all.", valueName: "range"))
   var range: BlockRange?
 
   func validate() throws {
     if damaged {
-      if range != nil { throw ValidationError("--damaged finds the blocks itself, and takes no range.") }
+      if range != nil {
+        throw ValidationError("--damaged finds the damaged blocks itself, so it cannot be combined with a range")
+      }
     } else if log == nil || range == nil {
       throw ValidationError("Missing expected argument '<\(log == nil ? "log" : "range")>'")
     }
@@ -47,7 +51,8 @@ struct ClearCommand: ParsableCommand {
     let (blocks, count) = try store.read {
       let length = target.length
       guard let blocks = range.resolve(length: length) else {
-        throw ToolError(.negative, "\(log.text) has no such block: it has \(length)")
+        throw ToolError(
+          .negative, "the requested blocks are outside the log \(log.text), which has \(counted(length, "block"))")
       }
       return (blocks, try target.storedBlockCount(in: blocks))
     }

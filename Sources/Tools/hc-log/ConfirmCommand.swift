@@ -7,20 +7,20 @@ import ToolKit
 
 struct ConfirmCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "confirm", abstract: "Allow writes to a restored log, by declaring that no peer has more of it."
+    commandName: "confirm", abstract: "Allow writes to a restored log, by declaring that no peer has newer blocks."
   )
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("all"), help: "Confirm all logs, including those that are not made yet.")
+  @Flag(name: .customLong("all"), help: "Confirm all logs, including logs that have not been created yet.")
   var all = false
 
-  @Argument(help: "The logs: names or keys (default: list those that need confirmation).")
+  @Argument(help: "The logs to confirm, by name or key. Without any, list the logs that need confirmation.")
   var log: [LogReference] = []
 
   func validate() throws {
-    if all, !log.isEmpty { throw ValidationError("--all takes no logs") }
+    if all, !log.isEmpty { throw ValidationError("--all cannot be combined with the names of logs") }
   }
 
   func run() throws {

@@ -14,11 +14,16 @@ struct CreateCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Create the log even if a lost database may have held it. Safe only if no peer has more of it."
+    help: """
+      Create the log even if the store has lost store.db and an earlier log may have had the same \
+      key. Safe only if no peer has more blocks of that log than this store.
+      """
   )
   var isForced = false
 
-  @Flag(name: .customLong("if-missing"), help: "If this store can write a log with this name already, print its key.")
+  @Flag(
+    name: .customLong("if-missing"),
+    help: "If a writable log with this name already exists, print its key instead of failing.")
   var ifMissing = false
 
   @Argument(help: "The name of the log in this store.")
@@ -26,7 +31,9 @@ struct CreateCommand: ParsableCommand {
 
   func run() throws {
     if name.key != nil {
-      throw ToolError(.usage, "\(name.text) is a key, not a name", hint: "choose a name")
+      throw ToolError(
+        .usage, "a new log needs a name, but \(name.text) has the form of a key",
+        hint: "choose a name that does not look like a key")
     }
     let store = try location.open(create: true)
     let (folder, last) = name.name(in: store)
@@ -34,7 +41,7 @@ struct CreateCommand: ParsableCommand {
       if let known = try name.existing(in: store) {
         if ifMissing, known.keyPair != nil { return known }
         throw ToolError(
-          .refused, "a log is already called \(name.text)",
+          .refused, "a log named \(name.text) already exists",
           hint: "\(here: "hc-log info \(SafeText.word(name.text))") shows it")
       }
       return try isForced ? folder.get(unwritten: last) : folder.get(name: last)

@@ -38,7 +38,9 @@ struct DamageRemoval {
     if !incomplete.isEmpty, !isDryRun { Messages.hint(try Remedy(location).refetching(incomplete)) }
     guard lost.isEmpty else {
       throw ToolError(
-        .integrity, "the head of \(lost.joined(separator: ", ")) does not match its signature and was not changed",
+        .integrity,
+        "cannot repair \(lost.joined(separator: ", ")): the head (length and tree "
+          + "hash) does not match its signature, and was left unchanged",
         hint: "restore a backup")
     }
   }

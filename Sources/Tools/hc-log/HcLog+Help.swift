@@ -79,7 +79,7 @@ extension HcLog: ToolHelp {
     "confirm": """
     List the logs that wait for a confirmation:
       hc-log confirm
-    Allow writes to events again, once you know that no peer has more of it:
+    Allow writes to events again, once you know that no peer has newer blocks:
       hc-log confirm events
     """,
   ]
@@ -94,7 +94,7 @@ extension HcLog: ToolHelp {
         "As a stage of a node":
           "--base --name --drives --keep --share --advertise --cluster --cluster-secret --max-connections --verbose",
         "Backups and history of a node": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
-        "Access to that stage": "--rights --allow-write --admin --open-write",
+        "Access control of a node": "--rights --allow-write --admin --open-write",
       ]
     default:
       [

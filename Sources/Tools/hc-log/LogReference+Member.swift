@@ -14,7 +14,7 @@ extension LogReference {
       guard keys.count <= 1 else {
         let distinct = StoredNodeNames.distinct(names)
         throw ToolError(
-          .usage, "\(keys.count) nodes are called \(text)",
+          .usage, "the name \(text) is ambiguous: \(keys.count) nodes have that name",
           hint: "give one of " + keys.compactMap { distinct[$0] }.joined(separator: ", "))
       }
       guard let member = keys.first.flatMap({ LogReference(argument: KeyIdentifier.encode($0)) }) else { throw error }

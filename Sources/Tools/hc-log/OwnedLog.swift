@@ -28,7 +28,7 @@ extension LogReference {
     let log = try find(in: store)
     if try Autobase.owns(log) {
       throw ToolError(
-        .refused, "\(text) belongs to an Autobase of this store, which alone may change it",
+        .refused, "the log \(text) belongs to an Autobase in this store, and cannot be changed directly",
         hint: try Remedy(location).appending(toBaseIn: Self.namespace(ofBaseOf: log, in: store)))
     }
     guard writing else { return log }

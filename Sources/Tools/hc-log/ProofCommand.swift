@@ -18,18 +18,19 @@ struct ProofCommand: ParsableCommand {
   var check = false
 
   @Option(
-    name: .customLong("key"), help: ArgumentHelp("With --check: the log the block must belong to.", valueName: "key"))
+    name: .customLong("key"),
+    help: ArgumentHelp("With --check: the key of the log that the block must belong to.", valueName: "key"))
   var key: KeyArgument?
 
   @Flag(name: .customLong("binary"), help: "With --check: write binary data even to a terminal.")
   var binary = false
 
-  @Argument(help: "The log and the block's index; with --check the proof's file, - means standard input.")
+  @Argument(help: "The log and the index of the block. With --check: the file with the proof, or - for standard input.")
   var arguments: [String] = []
 
   func validate() throws {
     if check {
-      if arguments.count > 1 { throw ValidationError("--check takes one file") }
+      if arguments.count > 1 { throw ValidationError("--check accepts only one file") }
     } else {
       if arguments.count != 2 { throw ValidationError("a log and the index of a block are needed") }
       if UInt64(arguments[1]) == nil { throw ValidationError("\(arguments[1]) is not a block index") }
@@ -55,14 +56,16 @@ struct ProofCommand: ParsableCommand {
     try store.read {
       let log = try reference.orMember(at: location) { try $0.find(in: store) }
       guard log.manifest?.signers.count == 1 else {
-        throw ToolError(.refused, "a standalone proof needs a log with one known signer")
+        throw ToolError(
+          .refused, "cannot make a proof: the log must have exactly one signer, and that signer must be known here")
       }
       // Read the block first, since its error says why it is missing.
       _ = try log.block(at: index)
       guard try log.levelsToHead(from: 2 * index) == 0 else {
         throw ToolError(
-          .refused, "only an earlier head proves block \(index): the hashes up to the present head are not stored",
-          hint: "\(here: "hc-log replicate") fetches them from a peer that has kept them")
+          .refused,
+          "cannot prove block \(index): the hashes that link it to the log's latest signature are not stored here",
+          hint: "\(here: "hc-log replicate") fetches the missing hashes from a peer that has kept them")
       }
       let proof = try FullyRemoteProof(key: log.key, prover: log.prover(), block: index) { try log.storedBlock($0) }
       var record = JSONObject([("type", "proof")])
@@ -80,7 +83,7 @@ struct ProofCommand: ParsableCommand {
     guard let line = try reader.next(), let value = try? JSON(parsing: line),
       let bytes = value["proof"]?.string.flatMap({ Hex.decode($0) })
     else {
-      throw ToolError(.usage, "the input is not a proof", hint: "\(here: "hc-log proof LOG INDEX") makes one")
+      throw ToolError(.usage, "the input is not a proof", hint: "\(here: "hc-log proof LOG INDEX") creates a proof")
     }
     let bad = { (reason: String) in ToolError(.integrity, "the proof is not valid: \(reason)") }
     let block: Proof.Block

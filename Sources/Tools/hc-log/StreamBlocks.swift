@@ -46,7 +46,7 @@ final class StreamBlocks: BlockInput {
       if !batch.isEmpty, !reader.isReady { break }
       guard let record = try reader.next() else {
         if source == nil, mayBeEmpty.take() == false {
-          Messages.warning("the records have no blocks of \(wanted ?? "a log or a view"), so none was appended")
+          Messages.warning("nothing was appended, because the input has no blocks of \(wanted ?? "a log or a view")")
         }
         break
       }
@@ -77,14 +77,17 @@ final class StreamBlocks: BlockInput {
     guard isWanted(source) else { return nil }
     if let first = self.source, first != source {
       throw ToolError(
-        .usage, "the records hold blocks of \(first) and of \(source)", hint: "choose one of them with --from")
+        .usage, "the input mixes blocks from two sources, \(first) and \(source)",
+        hint: "choose one of them with --from")
     }
     self.source = source
     if let next, next != seq {
-      throw ToolError(.usage, "found block \(seq) of \(source), expected block \(next)")
+      throw ToolError(
+        .usage, "the input is out of sequence: expected block \(next) of \(source), but found block \(seq)")
     }
     if block.count > limit {
-      throw ToolError(.usage, "block \(seq) of \(source) has \(counted(block.count, "byte")), more than \(limit)")
+      throw ToolError(
+        .usage, "block \(seq) of \(source) has \(counted(block.count, "byte")), which exceeds the limit of \(limit)")
     }
     next = seq + 1
     return block
@@ -97,8 +100,8 @@ final class StreamBlocks: BlockInput {
     else { return nil }
     throw ToolError(
       .refused,
-      "\(source) was truncated to \(counted(truncation.length, "block")), but \(counted(next, "was", "were")) read",
-      hint: "the appended blocks stay")
+      "\(source) was truncated to \(counted(truncation.length, "block")) after \(next) had already been read from it",
+      hint: "the blocks that were already appended remain in the log")
   }
 
   private func isWanted(_ source: Source) -> Bool {

@@ -3,11 +3,11 @@ import RecordStream
 
 struct StreamCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "stream", abstract: "Check records of hc-stream(5), and write them as lines or as frames.")
+    commandName: "stream", abstract: "Validate hc-stream(5) records, and print them as JSON lines or binary frames.")
 
   @OptionGroup var stream: StreamOptions
 
-  @Argument(help: "Files to read; - or none means standard input.", completion: .file())
+  @Argument(help: "The files to read (default, or -: standard input).", completion: .file())
   var file: [String] = []
 
   func run() throws {

@@ -37,10 +37,12 @@ struct TruncateCommand: ParsableCommand {
     let (before, fork) = try store.write(unless: dryRun) {
       let before = target.length
       guard before == shown ?? before else {
-        throw ToolError(.temporary, "\(log.text) has changed meanwhile, so nothing was deleted", hint: "try again")
+        throw ToolError(
+          .temporary, "the log \(log.text) changed in the meantime, so nothing was deleted", hint: "try again")
       }
       guard length <= before else {
-        throw ToolError(.usage, "\(log.text) has \(counted(before, "block")), fewer than \(length)")
+        throw ToolError(
+          .usage, "cannot keep \(counted(length, "block")), because the log \(log.text) has only \(before)")
       }
       if !dryRun, length < before { try target.truncate(to: length) }
       return (before, length < before && dryRun ? target.fork + 1 : target.fork)
@@ -58,7 +60,9 @@ struct TruncateCommand: ParsableCommand {
     }
     try output.flush()
     if length == 0, before > 0 {
-      Messages.hint("other stores keep their copies until a block is appended: nothing can prove an empty log to them")
+      Messages.hint(
+        "peers keep their old copies until you append a block, because a "
+          + "truncation to length 0 cannot be proven to them")
     }
   }
 }

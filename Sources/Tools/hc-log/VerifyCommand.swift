@@ -36,16 +36,21 @@ struct VerifyCommand: ParsableCommand {
         try output.line(.object(object(log, name: names[log.key], check)))
       } else {
         for problem in check.problems.prefix(10) { Messages.error("\(name): \(problem.text)") }
-        if check.problems.count > 10 { Messages.error("\(name): and more") }
-        if log.isFrozen { Messages.error("\(name): the log is frozen: it has two signed histories") }
+        if check.problems.count > 10 {
+          Messages.error("\(name): more problems were found; only the first 10 are shown")
+        }
+        if log.isFrozen {
+          Messages.error("\(name): the log is frozen, because its writer has signed two conflicting histories")
+        }
       }
     }
     try output.flush()
     guard !bad.isEmpty || forked > 0 else { return }
     guard !bad.isEmpty else {
       throw ToolError(
-        .integrity, "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "was" : "were") written twice",
-        hint: "a writer ran on two copies of its store; its node needs a new log")
+        .integrity,
+        "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "has" : "have") two conflicting histories",
+        hint: "the same writer ran on two copies of its store; that node needs a new log")
     }
     throw ToolError(
       .integrity, "\(bad.count) of \(counted(logs.count, "log")) \(bad.count == 1 ? "is" : "are") damaged",

@@ -11,7 +11,7 @@ extension HdbView: ToolHelp {
     "get": #"""
     Print the record of the collection orders whose key is 1:
       hdb-view get orders 1
-    Read it from another node, and verify the answer with the base key:
+    Read the record from another node, and verify the answer with the base key:
       hdb-view get orders 1 --peer 127.0.0.1:9001 \
         --base "$(registry-admin key base)"
     """#,
@@ -28,7 +28,7 @@ extension HdbView: ToolHelp {
     "count": """
     Count all records of the collection orders:
       hdb-view count orders
-    Count those of one customer:
+    Count the orders of one customer:
       hdb-view count orders --where customer=ann
     """,
     "sql": """
@@ -54,7 +54,7 @@ extension HdbView: ToolHelp {
     "diff": """
     Print the unsigned changes; exit with status 1 if there are any:
       hdb-view diff signed
-    Print the writes that undo all changes of orders since the length 2:
+    Print requests that undo all changes to orders since view length 2:
       hdb-view diff --undo --collection orders 2
     """,
     "info": """

@@ -10,8 +10,8 @@ extension BeeError: ToolErrorConvertible {
       ToolError(.temporary, "the view changed while it was read", hint: "try again")
     case .invalidBlock(_, Hyperbee2.reason):
       ToolError(
-        .incompatible, "the log holds a tree of hyperbee2, which hdb-view cannot read",
-        hint: "Autobee and newer releases of HyperDB write these; `hc-log` still copies and verifies the log")
+        .incompatible, "the log is in the hyperbee2 format, which hdb-view cannot read",
+        hint: "Autobee and newer releases of HyperDB write this format; `hc-log` can still copy and verify the log")
     case .invalidBlock(let sequence, let reason):
       ToolError(
         .integrity, "block \(sequence) of the view is damaged: \(reason)",

@@ -8,14 +8,16 @@ struct ApplyOptions: ParsableArguments {
   @Option(
     name: .customLong("apply"),
     help: ArgumentHelp(
-      "A shell command that speaks ab-apply(5) and builds the views; without it the view is the order itself.",
+      "A shell command that builds the views, using the protocol ab-apply(5). Without "
+        + "this option, the view lists the values in their merged order.",
       valueName: "command"))
   var apply: String?
 
   @Option(
     name: .customLong("view"),
     help: ArgumentHelp(
-      "The name of a view to build; repeatable, in order. Not needed if the program names them.", valueName: "name"))
+      "The name of a view to build; repeat it for each view, in order. Not "
+        + "needed if the apply program names its views.", valueName: "name"))
   var view: [String] = []
 
   @Option(
@@ -25,7 +27,7 @@ struct ApplyOptions: ParsableArguments {
 
   @Flag(
     name: .customLong("check-deterministic"),
-    help: "Run the program twice, with different batches; exit with status 4 if the results differ.")
+    help: "Run the apply program twice, with different batches; exit with status 4 if the results differ.")
   var checkDeterministic = false
 
   func validate() throws {
@@ -33,10 +35,12 @@ struct ApplyOptions: ParsableArguments {
       throw ValidationError("\(name.debugDescription) cannot be the name of a view")
     }
     if Set(exactly: view).count < view.count { throw ValidationError("--view names the same view twice") }
-    if view.count > ApplyLimits.viewCount { throw ValidationError("there are at most \(ApplyLimits.viewCount) views") }
+    if view.count > ApplyLimits.viewCount {
+      throw ValidationError("--view can be given at most \(ApplyLimits.viewCount) times")
+    }
     if apply == nil {
       if checkDeterministic { throw ValidationError("--check-deterministic needs --apply") }
-      if view.count > 1 { throw ValidationError("several views need --apply") }
+      if view.count > 1 { throw ValidationError("more than one --view requires --apply") }
     }
     if applyTimeout.milliseconds == 0 { throw ValidationError("--apply-timeout must be above 0") }
   }

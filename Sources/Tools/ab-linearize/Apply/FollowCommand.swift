@@ -17,7 +17,8 @@ struct FollowCommand: ParsableCommand {
   @Option(
     name: .customLong("namespace"),
     help: ArgumentHelp(
-      "The namespace of the store that holds the base; \"\" is the root (default: base, else that of the node).",
+      "The store's namespace that holds the base; \"\" is the root (default: "
+        + "\"base\", or the node's database if that namespace is unused).",
       valueName: "name"))
   var namespace: String?
 
@@ -30,7 +31,7 @@ struct FollowCommand: ParsableCommand {
 
   @OptionGroup var encryption: EncryptionOptions
 
-  @Flag(name: .customLong("init"), help: "Create a base if the namespace has none.")
+  @Flag(name: .customLong("init"), help: "Create a base if the namespace does not contain one yet.")
   var founds = false
 
   @Flag(name: .customLong("once"), help: "Exit when all stored log entries are applied.")
@@ -42,20 +43,27 @@ struct FollowCommand: ParsableCommand {
   @Flag(name: .customLong("batch"), help: "With --append: append lines that arrive together as one atomic batch.")
   var batch = false
 
-  @Flag(name: .customLong("optimistic"), help: "Let non-writers append log entries if the program accepts them.")
+  @Flag(
+    name: .customLong("optimistic"),
+    help: "Accept log entries from writers that are not members, if the apply program acknowledges them.")
   var optimistic = false
 
   @OptionGroup var voting: VotingOptions
 
   func validate() throws {
-    if founds, base != nil { throw ValidationError("--init creates a base, --base joins one") }
+    if founds, base != nil {
+      throw ValidationError(
+        "--init and --base cannot be combined: --init creates a new base, and --base joins an existing base")
+    }
     if batch, !append { throw ValidationError("--batch needs --append") }
   }
 
   func run() throws {
     let stage = OrderStage(command: self)
     if try stage.isMeant() { return try stage.run() }
-    if voting.changesWriteDelay { Messages.warning("--write-delay has no effect: only the base of a node takes turns") }
+    if voting.changesWriteDelay {
+      Messages.warning("--write-delay has no effect here: it applies only when follow runs as a stage of a node")
+    }
     let namespace = namespace ?? Self.standardNamespace
     let termination = once ? -1 : try Signals.catchTermination()
     // Create the watcher before reading the store, so that no commit in between is missed.
@@ -79,9 +87,8 @@ struct FollowCommand: ParsableCommand {
       let count = followed.appendedCount
       throw PartlyDone(
         error,
-        done: "the first \(count == 1 ? "line of the input is" : "\(count) lines of the input are") appended"
-          + ", the others are not",
-        next: "`tail -n +\(count + 1)` prints the rest")
+        done: "only the first \(count == 1 ? "line of the input was" : "\(count) lines of the input were") appended",
+        next: "`tail -n +\(count + 1)` prints the rest of the input")
     }
   }
 }

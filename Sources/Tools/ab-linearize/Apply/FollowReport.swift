@@ -31,7 +31,9 @@ final class FollowReport {
         Messages.line("Autobase key: \(options.text(base.key))")
         if let local = base.local { Messages.line("Local key: \(options.text(local.key))") }
       } else {
-        Messages.note(rights[0] ? "may write" + (rights[1] ? ", and votes" : "") : "may not write")
+        Messages.note(
+          rights[0]
+            ? "this writer may now append" + (rights[1] ? ", and is an indexer" : "") : "this writer may not append")
       }
       self.rights = rights
     }

@@ -45,7 +45,8 @@ final class FollowedBase {
     base = try Autobase(folder, application, key: key, encryptionKey: encryptionKey, options: options)
     guard encryptionKey == nil || encryptionKey == base.encryptionKey else {
       throw ToolError(
-        .refused, "the store remembers another encryption key for this base", hint: "leave out --encryption-key")
+        .refused, "the given encryption key differs from the key that the store has saved for this base",
+        hint: "leave out --encryption-key")
     }
     acknowledger = Acknowledger(base, settings: acknowledging, generator: SystemRandomNumberGenerator())
     try checkViews()
@@ -70,20 +71,20 @@ final class FollowedBase {
         return
       }
       throw ToolError(
-        .negative, "the namespace holds no base",
-        hint: "--init creates one, --base KEY joins one; --namespace names another")
+        .negative, "there is no base in this namespace of the store",
+        hint: "create a base with --init, join one with --base KEY, or choose another namespace with --namespace")
     }
     let local = try folder.get(name: "local", isReadOnly: true)
     guard let known = try local.userData(UserDataKey.referrer).flatMap({ Fixed32($0) }) else {
       if local.length == 0 { return }
       throw ToolError(
-        .refused, "the log local of the namespace is not a writer of a base",
-        hint: "--namespace names another one")
+        .refused, "this namespace already has a log named \"local\", which does not belong to a base",
+        hint: "choose another namespace with --namespace")
     }
     guard key == nil || key == known else {
       throw ToolError(
-        .refused, "the namespace holds another base, \(KeyIdentifier.encode(known))",
-        hint: "--namespace names another one")
+        .refused, "this namespace already holds a different base, with the key \(KeyIdentifier.encode(known))",
+        hint: "choose another namespace with --namespace")
     }
   }
 
@@ -106,7 +107,7 @@ final class FollowedBase {
       let name = String(decoding: text, as: UTF8.self)
       guard viewNames.containsExactly(name) else {
         throw ToolError(
-          .refused, "the base has a view \(name), which the program does not build",
+          .refused, "the base has a view named \(name), which this command was not told to build",
           hint:
             "all members of a base must build the same views: name the program with --apply, or the view with --view")
       }
@@ -123,8 +124,8 @@ final class FollowedBase {
       return try program?.perform(base, body) ?? body()
     } catch is ApplyPending {
       throw ToolError(
-        .temporary, "the order of log entries kept changing while the program ran",
-        hint: "a faster program can keep up with the writers")
+        .temporary, "the order of log entries kept changing while the apply program ran",
+        hint: "use a faster apply program, which can keep up with the writers")
     }
   }
 

@@ -30,8 +30,9 @@ struct OrderStage {
       try command.encryption.key() == nil
     else {
       throw ToolError(
-        .refused, "the base of a node takes none of --init, --base, --append, --optimistic and an encryption key",
-        hint: "\(here: "registry-admin init") creates or joins it, and rpc-call writes to it")
+        .refused,
+        "--init, --base, --append, --optimistic and an encryption key cannot be used with the database of a node",
+        hint: "use \(here: "registry-admin init") to create or join a database, and rpc-call to write to it")
     }
     let reporter = Reporter(isVerbose: false, isJSON: command.options.json)
     let daemon = try command.once ? nil : Daemon(reporter)
@@ -55,8 +56,10 @@ struct OrderStage {
     let views = program?.views ?? command.application.view
     guard views == [RegistryView.name] || program == nil && views.isEmpty else {
       throw ToolError(
-        .refused, "the base of a node has the one view \(RegistryView.name), not \(views.joined(separator: ", "))",
-        hint: "leave out --apply and --view, or make `hdb-view apply --answer` the program")
+        .refused,
+        "the database of a node must have exactly one view, named \(RegistryView.name), "
+          + "but these were requested: \(views.joined(separator: ", "))",
+        hint: "leave out --apply and --view, or use `hdb-view apply --answer` as the apply program")
     }
     return program.map { ProgramApplication($0) }
   }
@@ -72,7 +75,7 @@ struct OrderStage {
     if node.logState == .unconfirmed, node.decision(for: origin) != .append {
       let refusal = AppendRefusal(state: .unconfirmed)
       throw ToolError(
-        .temporary, "no vote was given: \(refusal)", hint: QuotedCommand.aimingAll(in: refusal.remedy, at: .here))
+        .temporary, "this node did not vote: \(refusal)", hint: QuotedCommand.aimingAll(in: refusal.remedy, at: .here))
     }
     guard let obstacle = base.obstacle else { return }
     throw ToolError(
@@ -82,7 +85,7 @@ struct OrderStage {
 
   private static func perform(_ step: () throws -> Void, _ base: Autobase, _ program: ProgramApplication) throws {
     do { try program.perform(base, step) } catch is ApplyPending {
-      throw RegistryFailure.busy("the order of log entries kept changing while the program ran")
+      throw RegistryFailure.busy("the order of log entries kept changing while the apply program ran")
     } catch let error as ApplyProgramError {
       // Only a new start brings the program back. No transaction is open while it is asked.
       Messages.report(error.toolError)

@@ -35,7 +35,9 @@ struct PipedLines {
       throw ToolError(.usage, "a line is longer than \(Self.lineLimit) bytes")
     }
     if lines.contains(where: \.isEmpty) {
-      throw ToolError(.usage, "a line is empty, but a value must not be", hint: "`grep .` removes empty lines")
+      throw ToolError(
+        .usage, "the input has an empty line, and an empty value cannot be appended",
+        hint: "`grep .` removes empty lines")
     }
     return lines
   }

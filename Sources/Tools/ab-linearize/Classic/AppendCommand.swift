@@ -8,20 +8,21 @@ import ToolKit
 
 struct AppendCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "append", abstract: "Append values to an input, linked to the newest log entries of all inputs.")
+    commandName: "append", abstract: "Append values to an input log, linked to the newest log entries of all inputs.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: OutputOptions
 
   @Option(
     name: .customLong("local-input"),
-    help: ArgumentHelp("The input to append to; not needed where there is only one.", valueName: "log"))
+    help: ArgumentHelp("The input log to append to; not needed if there is only one input.", valueName: "log"))
   var localInput: LogReference?
 
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "Link to these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest; '' means no links.",
+      "Link the new values to these log entries (LOG:LENGTH[,LOG:LENGTH…]) "
+        + "instead of the newest ones; '' means no links.",
       valueName: "clock"))
   var clock: ClockArgument?
 
@@ -31,22 +32,25 @@ struct AppendCommand: ParsableCommand {
   @Flag(name: .customLong("text"), help: "Read the lines as UTF-8, UTF-16 or UTF-32 text, and store them as UTF-8.")
   var text = false
 
-  @Flag(name: .customLong("create"), help: "Create the input if it is missing.")
+  @Flag(name: .customLong("create"), help: "Create the input log if it does not exist.")
   var create = false
 
   @Argument(help: "The values (default: the lines of standard input).")
   var value: [String] = []
 
   func validate() throws {
-    if inputs.sources.isPiped { throw ValidationError("append writes to a log of a store") }
+    if inputs.sources.isPiped {
+      throw ValidationError("append cannot be used with --stdin or --archive, because it writes to a log in a store")
+    }
     if inputs.sources.base.encryption.file != nil {
-      throw ValidationError("append writes to inputs of a classic base, which are not encrypted")
+      throw ValidationError(
+        "append cannot be used with --encryption-key, because the logs of a classic Autobase are not encrypted")
     }
     if inputs.sources.input.isEmpty, localInput == nil {
-      throw ValidationError("name the inputs with --input, or one to append to with --local-input")
+      throw ValidationError("name the input logs with --input, or the log to append to with --local-input")
     }
     if inputs.sources.input.count > 1, localInput == nil {
-      throw ValidationError("with several inputs, name one with --local-input")
+      throw ValidationError("there are several input logs: choose the log to append to with --local-input")
     }
   }
 
@@ -96,7 +100,7 @@ struct AppendCommand: ParsableCommand {
 
   private func partlyDone(_ error: any ToolErrorConvertible, _ count: Int) -> PartlyDone {
     PartlyDone(
-      error, done: "the first \(count == 1 ? "value is" : "\(count) values are") appended, the others are not",
+      error, done: "only the first \(count == 1 ? "value was" : "\(count) values were") appended",
       next: "`tail -n +\(count + 1)` prints the rest of the input")
   }
 
@@ -107,7 +111,8 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "\(name) has only \(length) of \(counted(entry.seq + 1, "log entry", "log entries")): views wait for the others"
+        "the clock refers to log entry \(entry.seq + 1) of \(name), but that log has the "
+          + "length \(length); views will wait for the missing log entries"
       )
     }
   }

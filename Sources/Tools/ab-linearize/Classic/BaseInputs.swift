@@ -8,7 +8,7 @@ struct BaseInputs: ParsableArguments {
 
   @Option(
     name: .customLong("freeze"),
-    help: ArgumentHelp("Use only the first LENGTH log entries of an input; repeatable.", valueName: "log:length"))
+    help: ArgumentHelp("Use only the first LENGTH log entries of this input log; repeatable.", valueName: "log:length"))
   var freeze: [PositionArgument] = []
 
   func applyFreezes(to base: ClassicAutobase, _ logs: OpenLogs) throws {

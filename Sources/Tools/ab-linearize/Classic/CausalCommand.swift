@@ -4,7 +4,7 @@ import ToolKit
 
 struct CausalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "causal", abstract: "Print the entries of the input logs, newest first.")
+    commandName: "causal", abstract: "Print the log entries of the inputs, newest first.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
@@ -18,7 +18,7 @@ struct CausalCommand: ParsableCommand {
   @Option(name: .customLong("limit"), help: ArgumentHelp("Stop after this many log entries.", valueName: "n"))
   var limit: Int?
 
-  @Flag(name: .customLong("acks"), help: "Also write log entries without a value.")
+  @Flag(name: .customLong("acks"), help: "Also print log entries without a value (acknowledgements).")
   var acks = false
 
   func validate() throws {

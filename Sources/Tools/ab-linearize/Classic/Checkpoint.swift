@@ -38,6 +38,8 @@ struct Checkpoint {
   }
 
   private var damaged: ToolError {
-    ToolError(.usage, "\(path) is not a checkpoint of `ab-linearize read`", hint: "remove it to start over")
+    ToolError(
+      .usage, "the --checkpoint file \(path) is damaged, or was not written by `ab-linearize read`",
+      hint: "remove the file to start over")
   }
 }

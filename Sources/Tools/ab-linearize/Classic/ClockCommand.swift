@@ -6,15 +6,15 @@ import ToolKit
 
 struct ClockCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "clock", abstract: "Print how many log entries each input has.")
+    commandName: "clock", abstract: "Print the length of each input log.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("latest"), help: "Print what a log entry appended now would link to.")
+  @Flag(name: .customLong("latest"), help: "Print the log entries that a new log entry would link to.")
   var latest = false
 
-  @Argument(help: "Only these inputs (default: all).")
+  @Argument(help: "Print only these input logs (default: all).")
   var log: [LogReference] = []
 
   func run() throws {

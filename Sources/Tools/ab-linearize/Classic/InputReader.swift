@@ -86,8 +86,8 @@ struct InputReader {
       if known == nil, resolves, let log = try logs.log(entry.key) { try join(log) }
       guard let known, entry.length > known.length else { continue }
       Messages.warning(
-        "\(logs.text(entry.key)) has \(counted(known.length, "log entry", "log entries")); "
-          + "the checkpoint says that \(counted(entry.length, "was", "were")) read")
+        "the log \(logs.text(entry.key)) has only \(counted(known.length, "log entry", "log entries")), but "
+          + "the --checkpoint file says that \(counted(entry.length, "was", "were")) already read")
     }
   }
 
@@ -98,7 +98,8 @@ struct InputReader {
       let length = min(log.length, base.frozenLength(of: entry.key) ?? .max)
       guard entry.length < length else { continue }
       Messages.warning(
-        "\(logs.text(entry.key)) was read up to length \(entry.length) of \(length): some of the rest is missing"
+        "read only \(entry.length) of the \(length) log entries of "
+          + "\(logs.text(entry.key)), because some of the remaining ones are missing"
       )
     }
   }
@@ -145,7 +146,8 @@ struct InputReader {
         isResolved = true
       } else if warned.insert(entry.key).inserted {
         Messages.warning(
-          "log entry \(node.seq + 1) of \(logs.text(node.key)) has seen \(logs.text(entry.key)), which is not an input")
+          "log entry \(node.seq + 1) of \(logs.text(node.key)) depends on the log "
+            + "\(logs.text(entry.key)), which is not among the inputs")
       }
     }
     return isResolved

@@ -4,7 +4,7 @@ import ToolKit
 
 struct ReadCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "read", abstract: "Print the entries of the input logs, oldest first.")
+    commandName: "read", abstract: "Print the log entries of the inputs, oldest first.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
@@ -14,12 +14,13 @@ struct ReadCommand: ParsableCommand {
     help: "Keep printing values as they are appended, also from logs that join later.")
   var live = false
 
-  @Flag(name: .customLong("tail"), help: "Begin at the end of each input.")
+  @Flag(name: .customLong("tail"), help: "Skip the existing log entries, and begin at the end of each input log.")
   var tail = false
 
   @Option(
     name: .customLong("checkpoint"),
-    help: ArgumentHelp("Continue where the last run with this file ended.", valueName: "file"), completion: .file())
+    help: ArgumentHelp("Save the progress in this file, and resume from there on the next run.", valueName: "file"),
+    completion: .file())
   var checkpoint: String?
 
   @Flag(name: .customLong("resolve"), help: "Also read logs that are not inputs, if a log entry links to them.")
@@ -33,7 +34,7 @@ struct ReadCommand: ParsableCommand {
     help: ArgumentHelp("How long to wait for a missing block (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  @Flag(name: .customLong("acks"), help: "Also write log entries without a value.")
+  @Flag(name: .customLong("acks"), help: "Also print log entries without a value (acknowledgements).")
   var acks = false
 
   func validate() throws {

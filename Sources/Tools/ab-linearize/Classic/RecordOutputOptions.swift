@@ -6,7 +6,7 @@ struct RecordOutputOptions: ParsableArguments {
   @Flag(name: .customLong("text"), help: "Print readable text instead of JSON records.")
   var text = false
 
-  @Flag(name: .customLong("json"), help: "Write records of hc-stream(5), the default.")
+  @Flag(name: .customLong("json"), help: "Print JSON records in the format hc-stream(5); this is the default.")
   var json = false
 
   @OptionGroup var stream: StreamOptions

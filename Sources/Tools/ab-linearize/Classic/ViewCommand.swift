@@ -15,24 +15,27 @@ struct ViewCommand: ParsableCommand {
 
   @Option(
     name: .customLong("output"),
-    help: ArgumentHelp("A stored view to continue from; repeatable, and the best match is used.", valueName: "log"))
+    help: ArgumentHelp(
+      "A log with a stored view to start from, instead of computing the "
+        + "whole view; if repeated, the best match is used.", valueName: "log"))
   var output: [LogReference] = []
 
   @Option(
     name: .customLong("local-output"),
-    help: ArgumentHelp("Keep the view in this log, created if missing.", valueName: "log"))
+    help: ArgumentHelp("Store the view in this log, which is created if it does not exist.", valueName: "log"))
   var localOutput: LogReference?
 
-  @Flag(name: .customLong("unwrap"), help: "Write values without their origin.")
+  @Flag(name: .customLong("unwrap"), help: "Print values without the fields that say where they come from.")
   var unwrap = false
 
-  @Flag(name: .customLong("status"), help: "Print only a summary of the update.")
+  @Flag(name: .customLong("status"), help: "Print only a summary of how the view was updated.")
   var status = false
 
-  @Flag(name: .customLong("changes"), help: "Print only what the update changed.")
+  @Flag(name: .customLong("changes"), help: "Print only the changes that this run makes to the view.")
   var changes = false
 
-  @Flag(name: [.customLong("live"), .customLong("follow")], help: "Continue with values that are appended later.")
+  @Flag(
+    name: [.customLong("live"), .customLong("follow")], help: "Keep running, and print values as they are appended.")
   var live = false
 
   func validate() throws {
@@ -77,7 +80,7 @@ struct ViewCommand: ParsableCommand {
         halfway = ViewStatus()
         let snapshot = try view.viewSnapshot()
         for output in view.unreadableOutputs {
-          Messages.warning("skipped an output: \(logs.named(output.error))")
+          Messages.warning("skipped a stored view that cannot be read: \(logs.named(output.error))")
         }
         try writer.write(snapshot, result, known: known, logs)
         known = snapshot.length

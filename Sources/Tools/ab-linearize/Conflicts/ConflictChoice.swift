@@ -15,7 +15,8 @@ struct ConflictChoice {
   mutating func takes(_ mark: ConflictMark) throws(ToolError) -> Bool {
     for prefix in prefixes where "\(mark.id)".hasPrefix(prefix) {
       if let other = found[prefix], other != mark.id {
-        throw ToolError(.usage, "the ids of two conflicts begin with \(prefix): \(other) and \(mark.id)")
+        throw ToolError(
+          .usage, "the id prefix \(prefix) is ambiguous: it matches the conflicts \(other) and \(mark.id)")
       }
       found[prefix] = mark.id
     }
@@ -25,7 +26,7 @@ struct ConflictChoice {
   func requireAllFound(isOpen: Bool) throws(ToolError) {
     guard let prefix = prefixes.first(where: { found[$0] == nil }) else { return }
     throw ToolError(
-      .negative, "no \(isOpen ? "open " : "")conflict here has the id \(SafeText.word(prefix))",
-      hint: "\(here: "ab-linearize conflicts") lists the ids and the states")
+      .negative, "found no \(isOpen ? "open " : "")conflict with the id \(SafeText.word(prefix))",
+      hint: "\(here: "ab-linearize conflicts") lists the conflicts with their ids and states")
   }
 }

@@ -24,7 +24,7 @@ struct ConflictInput {
   private var skipped: [Checkout] = []
 
   init(_ sources: LogSources, hex: Bool, isBrief: Bool) throws {
-    let noDatabase = ToolError(.usage, "conflicts needs the logs of a registry or database")
+    let noDatabase = ToolError(.usage, "conflicts can be listed only for the logs of a registry or another database")
     if let (store, isKept) = try sources.openBase(), isKept,
       case let base = try store.read({ try sources.base.open(store) }), OplogEncryption(base) == nil
     {
@@ -56,7 +56,9 @@ struct ConflictInput {
       }
       members = (effects as? ReplayedEffects)?.members ?? []
     }
-    if !history.gaps.isEmpty { doubt = doubt ?? "some log entries name others that the input lacks" }
+    if !history.gaps.isEmpty {
+      doubt = doubt ?? "some log entries depend on log entries that are missing from the input"
+    }
   }
 
   /// See ``ConflictIndex/untrackedLength``.
@@ -68,8 +70,10 @@ struct ConflictInput {
     else { return }
     let silentCount = nodes.count { $0.presence == .silent && indexers.contains($0.key) }
     guard silentCount > 0, 2 * silentCount >= indexers.count else { return }
-    Messages.warning("this node hears no majority of the indexers, so its requests may overwrite work at other nodes")
-    Messages.hint("print and send the requests when the majority is back")
+    Messages.warning(
+      "this node is cut off from the majority of the indexers, so the printed "
+        + "requests may overwrite newer writes at other nodes")
+    Messages.hint("wait until this node reaches a majority again, then print the requests anew and send them")
   }
 
   /// Says what a list lacks that has come to a state.
@@ -79,21 +83,28 @@ struct ConflictInput {
       Messages.warning(
         "the list may lack conflicts between the positions \(gap.lowerBound) and \(gap.upperBound): "
           + (gap.lowerBound < stored?.compactedLength ?? 0
-            ? "that history was compacted" : "those writes, or some that they had not seen, are not here"))
+            ? "that history was compacted"
+            : "those writes, or writes that were concurrent with them, are not stored here"))
     }
-    if !gaps.ranges.isEmpty { Messages.hint("another node or a backup may have them; --since skips a part") }
-    if let doubt { throw ToolError(.negative, "the list ends at position \(state.viewLength), since \(doubt)") }
+    if !gaps.ranges.isEmpty {
+      Messages.hint(
+        "another node or a backup may have the missing history; use --since to list only the conflicts after the gap")
+    }
+    if let doubt {
+      throw ToolError(.negative, "cannot list conflicts after position \(state.viewLength), because \(doubt)")
+    }
     guard let since else {
       let unordered =
         try stored?.unorderedWrites(after: state) ?? skipped.filter { $0.length > state.lengths[$0.key] ?? 0 }
       guard let first = unordered.first else { return }
       Messages.warning(
-        "not listed: \(counted(unordered.count, "log entry", "log entries")) of removed nodes, from \(names(first)) on, "
-          + "which no signed order has")
-      return Messages.hint("\(here: "ab-linearize order --text") shows them")
+        "the list leaves out \(counted(unordered.count, "log entry", "log entries")) that removed "
+          + "nodes wrote and that never entered the signed order (first: \(names(first)))")
+      return Messages.hint("\(here: "ab-linearize order --text") shows those log entries")
     }
     if since.viewLength > state.viewLength, gaps.ranges.isEmpty {
-      Messages.warning("the signed order here ends at position \(state.viewLength), before --since \(since)")
+      Messages.warning(
+        "--since \(since) is beyond the end of the signed history here, which is at position \(state.viewLength)")
     }
   }
 }

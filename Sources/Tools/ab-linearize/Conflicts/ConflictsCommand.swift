@@ -14,7 +14,7 @@ struct ConflictsCommand: ParsableCommand {
   @OptionGroup var sources: LogSources
   @OptionGroup var options: OutputOptions
 
-  @Option(name: .customLong("kind"), help: ArgumentHelp("List only one kind.", valueName: "kind"))
+  @Option(name: .customLong("kind"), help: ArgumentHelp("List only conflicts of this kind.", valueName: "kind"))
   var kind: ConflictKind?
 
   @Option(
@@ -34,13 +34,16 @@ struct ConflictsCommand: ParsableCommand {
     name: .customLong("requests"), help: "Print requests that repair the open conflicts, for `rpc-call --batch write`.")
   var requests = false
 
-  @Flag(name: .customLong("dismissals"), help: "Print requests that dismiss the open conflicts, in the same form.")
+  @Flag(
+    name: .customLong("dismissals"),
+    help: "Print requests that dismiss the open conflicts, for `rpc-call --batch write`.")
   var dismissals = false
 
   func validate() throws {
-    if requests, dismissals { throw ValidationError("--requests and --dismissals exclude each other") }
+    if requests, dismissals { throw ValidationError("only one of --requests and --dismissals can be given") }
     if let id = ids.first(where: { $0.count < ConflictChoice.minimumLength }) {
-      throw ValidationError("--id needs at least \(ConflictChoice.minimumLength) characters of an id, not '\(id)'")
+      throw ValidationError(
+        "the id '\(id)' is too short: --id needs at least \(ConflictChoice.minimumLength) characters")
     }
   }
 

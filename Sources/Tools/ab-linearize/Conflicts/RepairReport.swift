@@ -10,7 +10,8 @@ enum RepairReport {
   /// How many conflicts are named for each reason. A large merge would otherwise bury the other reasons.
   private static let namedCount = 20
   private static let doubt =
-    "a later write looks like a repair by release 0.5.0; if you have sent repairs with that release, dismiss the conflict"
+    "a later write looks like a repair made with hypertools 0.5.0; if you sent "
+    + "repairs with that release, dismiss this conflict instead"
 
   static func write(_ repairs: inout RepairRequests, to output: Output) throws {
     var left = Remarks()
@@ -23,16 +24,17 @@ enum RepairReport {
         try output.line(request)
         if isInDoubt { try inDoubt.add(conflict, doubt) }
         guard !spared.isEmpty else { continue }
-        try partial.add(conflict, "later work has changed \(DisplayText.code(spared.joined(separator: ", ")))")
+        try partial.add(conflict, "later writes have changed \(DisplayText.code(spared.joined(separator: ", ")))")
       }
     }
     try output.flush()
-    inDoubt.warn(that: "check before you send")
+    inDoubt.warn(that: "check this repair before you send it")
     partial.warn(that: "repaired only in part")
-    left.warn(that: "left to you")
+    left.warn(that: "needs a manual repair")
     guard !left.reasons.isEmpty else { return }
     Messages.hint(
-      "\(here: "ab-linearize conflicts --open") shows their values; when you have decided, send what --dismissals --id ID prints"
+      "\(here: "ab-linearize conflicts --open") shows the values of these conflicts; to "
+        + "close a conflict, send the request that --dismissals --id ID prints"
     )
   }
 

@@ -14,10 +14,10 @@ struct CausalExplanationText {
     let key = output.isBrief ? names.shortKey(item.node.key) : options.text(item.node.key)
     table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(key)")
     table.add("place", "\(item.index) of \(item.count), \(newer) after it; this can change when log entries are added")
-    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
+    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "no value: it is only an acknowledgement")
     if let operation { table.add(operation, names, isBrief: output.isBrief) }
     if let count = item.batch.count, count > 1 {
-      table.add("batch", "\(item.batch.index + 1) of \(count) that stay together")
+      table.add("batch", "log entry \(item.batch.index + 1) of \(count) in a batch that stays together")
     }
     let refers = item.references.isEmpty ? "nothing: it begins a log" : names(item.references)
     table.add("refers to", refers)
@@ -45,8 +45,9 @@ struct CausalExplanationText {
     switch item.reason {
     case .onlyCandidate: "it was the only head that no other head had seen"
     case .smallest(let next):
-      "it had seen the fewest such log entries, the next one \(next): short branches come last"
-    case .smallerKey: "others had seen equally few such log entries, and its key is the smallest (tie-break)"
+      "it had seen the fewest such log entries (the next head: \(next)), and short branches come last"
+    case .smallerKey:
+      "it tied with other heads for the fewest such log entries, and its key is the smallest (tie-break)"
     case .batch(let end): "\(names(end)), the last log entry of its batch, was taken, and a batch stays together"
     }
   }

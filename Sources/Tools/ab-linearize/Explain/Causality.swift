@@ -41,16 +41,20 @@ struct Causality {
   func why(_ place: Int, follows other: Int, _ names: NodeNames) -> (reason: Reason, text: String) {
     let (later, earlier) = (history.node(place), history.node(other))
     let (node, first) = (names(later.key), names(earlier))
-    if later.key == earlier.key { return (.ownLog, "\(node) wrote it after \(first)") }
-    if has(place, seen: other) { return (.dependency, "\(node) had seen \(first) when it wrote this") }
-    let apart = "neither this nor \(first) had seen the other, "
+    if later.key == earlier.key { return (.ownLog, "\(node) made this write after its own \(first)") }
+    if has(place, seen: other) { return (.dependency, "\(node) had seen \(first) when it made this write") }
+    let apart = "neither this write nor \(first) had seen the other, "
     if history.entries.group(place) != history.entries.group(other) {
       return (
-        .earlierGroup, apart + "and the indexers agreed on \(first) without it, as when \(node) is cut off or slow"
+        .earlierGroup, apart + "and the indexers agreed on \(first) first, as happens when \(node) is cut off or slow"
       )
     }
     return earlier.key < later.key
-      ? (.smallerKey, apart + "so the keys of the nodes decide, and that of \(names(earlier.key)) is smaller")
-      : (.laterBranch, apart + "and this follows a log entry of a third node, which its larger key puts after \(first)")
+      ? (.smallerKey, apart + "so the nodes' keys break the tie, and the key of \(names(earlier.key)) is smaller")
+      : (
+        .laterBranch,
+        apart + "and this write depends on a third node's log entry, which comes "
+          + "after \(first) because that node's key is larger"
+      )
   }
 }

@@ -21,13 +21,15 @@ struct ExplainCommand: ParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "The log entries, each as WRITER:N, such as a:2 for the second log entry of a.", valueName: "entry"
+      "The log entries to explain, each as WRITER:N; a:2 is the second log entry of the writer a.", valueName: "entry"
     )
   )
   var node: [String] = []
 
   func validate() throws {
-    if node.isEmpty != record.isGiven { throw ValidationError("either log entries or --record must be given") }
+    if node.isEmpty != record.isGiven {
+      throw ValidationError("give either log entries (such as a:2) or --record, but not both")
+    }
     if let limit, limit < 1 || !record.isGiven {
       throw ValidationError("--limit needs --record, and must be at least 1")
     }
@@ -60,7 +62,7 @@ struct ExplainCommand: ParsableCommand {
         let history = try logs.read { try CausalHistory(base, from: clock, keptBytes: 0, isEnough: areFound(nodes)) }
         try write(nodes) { node, output in
           guard let explanation = try logs.read({ try history.explain(node) }) else {
-            throw ToolError(.negative, "\(names(node)) is not in the order")
+            throw ToolError(.negative, "the log entry \(names(node)) is not part of the merged order")
           }
           guard !options.json else {
             return try output.line(labelled(CausalExplanationRecord(options: options).json(explanation), node, labels))

@@ -13,12 +13,15 @@ struct ExplanationText {
     var table = Table()
     let key = output.isBrief ? names.shortKey(item.node.key) : options.text(item.node.key)
     table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(key)")
-    table.add("place", "\(item.index), " + (item.isIndexed ? "final" : "for now"))
-    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
+    table.add("place", "\(item.index), " + (item.isIndexed ? "final" : "not final yet"))
+    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "no value: it is only an acknowledgement")
     if let operation { table.add(operation, names, isBrief: output.isBrief) }
     if let outcome { table.add("outcome", outcome.text) }
-    if item.batch > 1 { table.add("batch", "\(item.batch - 1) more belong to its atomic batch") }
-    let kind = item.isVote ? "an indexer: it is a vote" : "a writer, not an indexer"
+    if item.batch > 1 {
+      table.add(
+        "batch", "its atomic batch continues for \(counted(item.batch - 1, "more log entry", "more log entries"))")
+    }
+    let kind = item.isVote ? "an indexer, so it is a vote" : "a writer, not an indexer"
     if isKnown { table.add("written by", kind + (item.isMerge ? ", and joins branches of indexers" : "")) }
     for (i, reference) in item.references.enumerated() {
       table.add(i == 0 ? "refers to" : "", describe(reference))
@@ -39,24 +42,24 @@ struct ExplanationText {
     guard let index = reference.index else {
       return "\(names(reference.node)), " + (reference.isIndexed ? "final before this order begins" : "not stored here")
     }
-    return "\(names(reference.node)) at \(index)" + (reference.isIndexed ? ", final" : "")
+    return "\(names(reference.node)) at place \(index)" + (reference.isIndexed ? ", final" : "")
   }
 
   private func after(_ neighbour: NodeExplanation.Neighbour, _ node: Checkout) -> String {
     switch neighbour.precedence {
-    case .dependency: "it refers to that one"
-    case .smallerKey: "neither depends on the other, and that key is smaller (tie-break)"
-    case .earlierGroup: "that one became final earlier"
-    case .optimistic: "it is optimistic, and comes as late as possible"
+    case .dependency: "this log entry refers to it"
+    case .smallerKey: "neither depends on the other, and the key of \(names(neighbour.node.key)) is smaller (tie-break)"
+    case .earlierGroup: "it became final before this log entry"
+    case .optimistic: "this log entry is optimistic, so it comes as late as possible"
     }
   }
 
   private func before(_ neighbour: NodeExplanation.Neighbour, _ node: Checkout) -> String {
     switch neighbour.precedence {
-    case .dependency: "that one refers to it"
-    case .smallerKey: "neither depends on the other, and its key is smaller (tie-break)"
-    case .earlierGroup: "it became final earlier"
-    case .optimistic: "that one is optimistic, and comes as late as possible"
+    case .dependency: "it refers to this log entry"
+    case .smallerKey: "neither depends on the other, and the key of \(names(node.key)) is smaller (tie-break)"
+    case .earlierGroup: "it was not yet final when this log entry became final"
+    case .optimistic: "it is optimistic, so it comes as late as possible"
     }
   }
 
@@ -66,7 +69,7 @@ struct ExplanationText {
       table.add(
         "final", decision.nodes.count == 1 ? "by itself" : "together with the other oldest log entries: \(decided)")
     } else {
-      table.add("final", "with \(decided), which has seen it")
+      table.add("final", "together with \(decided), which has seen this log entry")
     }
     if let merge = decision.merge {
       table.add("through", "\(names(merge.node)), which joins the branches and is final itself")
@@ -87,7 +90,7 @@ struct ExplanationText {
     table.add("votes", "\(poll.votes.count) of \(poll.voters.count) for \(names(poll.node)), \(poll.majority) needed")
     for voter in poll.voters { table.add("", "\(names(voter.key)) " + describe(voter, poll)) }
     let more = poll.isNewerEverywhere ? "; all indexers have written something newer" : ""
-    table.add("quorum", "seen by \(poll.quorum.count), \(poll.majority) needed\(more)")
+    table.add("quorum", "votes seen by \(poll.quorum.count), \(poll.majority) needed\(more)")
   }
 
   private func describe(_ voter: Poll.Voter, _ poll: Poll) -> String {
@@ -103,23 +106,24 @@ struct ExplanationText {
   static func describe(_ answer: Poll.Answer, _ poll: Poll, _ names: NodeNames) -> String {
     switch answer {
     case .vote(let node): "votes with \(names(node))"
-    case .unseen: "has not voted: nothing it wrote has seen \(names(poll.node))"
-    case .competes(let node): "does not vote: its \(names(node)) competes, since it has not seen \(names(poll.node))"
+    case .unseen: "has not voted: none of its log entries has seen \(names(poll.node))"
+    case .competes(let node):
+      "does not vote: its log entry \(names(node)) has not seen \(names(poll.node)), and competes with it"
     case .ambiguous(let node, let competitor):
-      "does not vote: its \(names(node)) has also seen \(names(competitor)), which competes"
+      "does not vote: its log entry \(names(node)) has also seen the competing \(names(competitor))"
     }
   }
 
   private func describe(_ wait: NodeExplanation.Wait) -> String {
     switch wait {
-    case .link(let keys): "a log entry of an indexer (\(names(keys))) that has seen it"
+    case .link(let keys): "an indexer (\(names(keys))) to write a log entry that has seen this one"
     case .merge(let tails, let keys):
-      "an indexer (\(names(keys))) to join the branches of \(names(tails)), and votes for that"
+      "an indexer (\(names(keys))) to join the branches of \(names(tails)), and then for votes on that join"
     case .votes(let node, let keys, let needed):
       "\(counted(needed, "more vote")) for \(names(node)), from: \(names(keys))"
     case .quorum(let node, let keys, let needed):
-      "\(counted(needed, "more indexer")) to show that \(needed == 1 ? "it has" : "they have") "
-        + "seen the votes for \(names(node)), of: \(names(keys))"
+      "\(counted(needed, "more indexer")) (out of \(names(keys))) to confirm that "
+        + "\(needed == 1 ? "it has" : "they have") seen the votes for \(names(node))"
     }
   }
 }

@@ -25,7 +25,7 @@ struct NamedRecord {
         .usage,
         name.map { "there is no collection \(SafeText.message($0))" }
           ?? "there are several collections: name one with --collection",
-        hint: "there are \(all.map(\.name).joined(separator: ", "))")
+        hint: "the collections are: \(all.map(\.name).joined(separator: ", "))")
     }
     (self.definition, self.collection) = (definition, collection)
     do {
@@ -33,7 +33,8 @@ struct NamedRecord {
       key = try collection.key(json)
     } catch {
       let fields = collection.key.map { "\($0.path) (\($0.type))" }.joined(separator: ", ")
-      throw ToolError(.usage, "--record: \(error)", hint: "the key of \(collection.name) is \(fields)")
+      throw ToolError(
+        .usage, "--record: \(error)", hint: "the key of the collection \(collection.name) consists of \(fields)")
     }
     target = try Change(.delete, collection, key).target()
   }
@@ -41,7 +42,7 @@ struct NamedRecord {
   private static func fields(_ words: [String], _ collection: RecordCollection) throws -> JSON {
     if words.count == 1, words[0].hasPrefix("{") { return try JSON(parsing: words[0]) }
     guard words.count == collection.key.count else {
-      throw FormError("the key has \(counted(collection.key.count, "field")), not \(words.count)")
+      throw FormError("expected \(counted(collection.key.count, "value")) for the record's key, but got \(words.count)")
     }
     func setting(_ path: ArraySlice<Substring>, of old: JSON?, to value: JSON) -> JSON {
       guard let name = path.first.map(String.init) else { return value }
@@ -52,7 +53,9 @@ struct NamedRecord {
     var unnamed = words.filter { word in !collection.key.contains { word.hasPrefix($0.path + "=") } }[...]
     return try collection.key.reduce(JSON.null) { json, field in
       let named = words.first { $0.hasPrefix(field.path + "=") }.map { String($0.dropFirst(field.path.count + 1)) }
-      guard let text = named ?? unnamed.popFirst() else { throw FormError("the key lacks \(field.path)") }
+      guard let text = named ?? unnamed.popFirst() else {
+        throw FormError("no value was given for the key field \(field.path)")
+      }
       return setting(field.path.split(separator: ".")[...], of: json, to: collection.json(text, for: field))
     }
   }

@@ -39,7 +39,8 @@ struct RecordExplanation {
     for write in found.writes {
       try part { table in
         table.add(
-          "write", "\(names(write.node)), at place \(write.place), " + (found.isFinal(write) ? "final" : "for now"))
+          "write",
+          "\(names(write.node)), at place \(write.place), " + (found.isFinal(write) ? "final" : "not final yet"))
         if let operation = write.operation { table.add("operation", DisplayText.code(operation.text)) }
         table.add("outcome", write.outcome.text + (write.replacedBy.map { ", then changed by \(names($0))" } ?? ""))
         for (title, seen) in [("had seen", true), ("had not seen", false)] {

@@ -6,12 +6,12 @@ import ToolKit
 struct RecordOptions: ParsableArguments {
   @Option(
     name: .customLong("record"), parsing: .upToNextOption,
-    help: ArgumentHelp("Show the last writes to this record, named as for `hdb-view get`.", valueName: "name"))
+    help: ArgumentHelp("Show the last writes to this record; name the record as in `hdb-view get`.", valueName: "name"))
   var words: [String] = []
 
   @Option(
     name: .customLong("collection"),
-    help: ArgumentHelp("The collection of --record, when there are several.", valueName: "name"))
+    help: ArgumentHelp("With --record: the record's collection, if the database has several.", valueName: "name"))
   var collection: String?
 
   var isGiven: Bool { !words.isEmpty }
@@ -24,7 +24,8 @@ struct RecordOptions: ParsableArguments {
   func writes(in order: DrawnOrder, limit: Int?) throws -> RecordWrites? {
     guard isGiven else { return nil }
     guard case .history(let history, _, let labels) = order, let definition = try labels.definition() else {
-      throw ToolError(.usage, "--record needs the logs of a registry or database, in the order by votes")
+      throw ToolError(
+        .usage, "--record works only on the logs of a registry or another database, and not in the causal order")
     }
     let record = try NamedRecord(words, collection: collection, in: definition)
     return try RecordWrites(record, history, labels, limit: limit ?? 10)

@@ -51,16 +51,16 @@ struct RecordWrites {
     if isExact, doubt == nil { value = try? record.value(in: view, at: view.bee.log.length) }
     guard writes.isEmpty, value?.isNull != false else { return }
     throw ToolError(
-      .negative, "no log entry here is known to write the \(SafeText.line(record.text))",
+      .negative, "found no log entry that writes the record \(SafeText.line(record.text))",
       hints: [doubt, isWhole ? nil : Self.lateStart, Self.unlogged].compactMap { $0 })
   }
 
   static let lateStart =
-    "the logs lack their beginning here, as after a late join, a compaction or a long absence; "
-    + "`hdb-view history` or another node may know more"
+    "the oldest log entries are not stored here, as happens after a late join, a "
+    + "compaction or a long absence; try `hdb-view history` or another node"
   static let onlyRefs = "it set the model's branches or tags, which are not part of this record"
   private static let unchanged = "it left the record as it was"
-  private static let unlogged = "a write that a node refuses at once is never logged, so it cannot appear here"
+  private static let unlogged = "a write that a node refuses immediately is never logged, so it cannot appear here"
 
   /// Takes the writes of an atomic batch that may concern the record. The view shows only what they have done together,
   /// but a node begins a new batch before it takes a write that depends on the record.
@@ -82,7 +82,8 @@ struct RecordWrites {
         let isSpared = write.seen != nil && record.change(in: write)?.kind == .delete && !states.after.isNull
         outcome.reason =
           isSpared
-          ? "the entry stays, since the model has work that this node had not seen" : Self.unchanged
+          ? "the entry was not deleted, because the model has changes that the deleting node had not seen"
+          : Self.unchanged
         if case .model(let operation) = write.operation, operation.kind == .moveRefs { outcome.reason = Self.onlyRefs }
         changes = false
       } else if changes, let change = record.change(in: write), change.kind != .patch, change.kind == last?.kind,
@@ -90,7 +91,7 @@ struct RecordWrites {
       {
         (outcome.reason, changes) = (Self.unchanged, false)
       } else if changes, states == nil, write.changes == nil || write.seen != nil {
-        (changes, doubt) = (false, "the records at place \(place(of: write)) are not known here")
+        (changes, doubt) = (false, "the state of the records at place \(place(of: write)) is not available here")
       }
       if changes { last = record.change(in: write) }
       if changes || !named.isEmpty { add(write, outcome, changes: changes) }

@@ -8,7 +8,7 @@ import ToolKit
 
 struct GraphCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "graph", abstract: "Draw the graph of log entries: their references, votes and finality.")
+    commandName: "graph", abstract: "Draw the log entries as a graph, with their references and votes.")
 
   enum Format: String, CaseIterable, ExpressibleByArgument {
     case text, dot, svg, ndjson
@@ -18,10 +18,13 @@ struct GraphCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
   @OptionGroup var record: RecordOptions
 
-  @Option(name: .customLong("format"), help: "text, svg, dot (for graphviz) or ndjson (default: text).")
+  @Option(
+    name: .customLong("format"), help: "The output format: text, svg, dot (for graphviz) or ndjson (default: text).")
   var format: Format?
 
-  @Option(name: .customLong("around"), help: ArgumentHelp("Show the log entries around this one.", valueName: "entry"))
+  @Option(
+    name: .customLong("around"),
+    help: ArgumentHelp("Show the log entries before and after this log entry, such as a:2.", valueName: "entry"))
   var around: String?
 
   @Option(name: .customLong("since"), help: ArgumentHelp("Begin at this place in the order.", valueName: "length"))
@@ -30,7 +33,8 @@ struct GraphCommand: ParsableCommand {
   @Option(
     name: .customLong("limit"),
     help: ArgumentHelp(
-      "Show at most this many log entries (default: 200, all as ndjson); with --fold, lines (default: 40).",
+      "Show at most this many log entries (default: 200; all for ndjson). With "
+        + "--fold, this limits the lines instead (default: 40).",
       valueName: "n"))
   var limit: Int?
 
@@ -42,7 +46,7 @@ struct GraphCommand: ParsableCommand {
 
   @Option(
     name: .customLong("width"),
-    help: ArgumentHelp("Characters in a line of text (default: the terminal's width).", valueName: "n"))
+    help: ArgumentHelp("The width of the text drawing, in characters (default: the terminal's width).", valueName: "n"))
   var width: Int?
 
   @Flag(name: .customLong("ascii"), help: "Draw text with ASCII characters only.")
@@ -59,7 +63,9 @@ struct GraphCommand: ParsableCommand {
     if let limit, limit < 1 { throw ValidationError("--limit must be at least 1") }
     if let since, since < 0 { throw ValidationError("--since must be at least 0") }
     if let width, width < 20 { throw ValidationError("--width must be at least 20") }
-    if options.json, let format, format != .ndjson { throw ValidationError("--json means --format ndjson") }
+    if options.json, let format, format != .ndjson {
+      throw ValidationError("--json cannot be combined with a --format other than ndjson")
+    }
   }
 
   func run() throws {
@@ -133,7 +139,7 @@ struct GraphCommand: ParsableCommand {
       style.isBrief = isBrief
       try GraphText(graph, names, style).write { try output.line(drawn: $0) }
     case .dot: try GraphDot(graph, names, showsValues: values).write(write)
-    case .svg: try GraphVector(graph, names, title: "Order of nodes", showsValues: values).write(write)
+    case .svg: try GraphVector(graph, names, title: "Order of log entries", showsValues: values).write(write)
     case .ndjson:
       try GraphRecords(
         graph: graph, labels: labels, outcomes: outcomes, options: options, showsValues: values, isKnown: isKnown

@@ -13,7 +13,9 @@ struct GraphWindow {
 
   func selection(_ order: some GraphSource, _ names: NodeNames) throws(ToolError) -> GraphSelection {
     let place = around.flatMap(order.position)
-    if let around, place == nil { throw ToolError(.negative, "\(names(around)) is not in the order") }
+    if let around, place == nil {
+      throw ToolError(.negative, "the log entry \(names(around)) is not part of the merged order")
+    }
     let range = range(count: order.count, place)
     guard isFolded else { return GraphSelection(range) }
     return GraphSelection(folding: range, of: order, lines: limit ?? order.count, landmark: around)

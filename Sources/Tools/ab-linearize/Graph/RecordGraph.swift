@@ -11,7 +11,9 @@ extension OrderGraph {
     let (history, outcomes) = (found.history, found.outcomes)
     let places = Set(found.writes.map(\.place)).sorted()
     guard !places.isEmpty else {
-      throw ToolError(.negative, "the record was written before these logs begin", hint: RecordWrites.lateStart)
+      throw ToolError(
+        .negative, "cannot draw the writes to this record, because they are older than the available log entries",
+        hint: RecordWrites.lateStart)
     }
     let causality = Causality(history, places: Set(places))
     self.init(history, only: places, hasSeen: causality.has)

@@ -32,7 +32,7 @@ enum KnownIndexers {
       keys.append(key)
       guard !writers.contains(key) else { continue }
       let name = KeyIdentifier.encode(key)
-      Messages.warning("--indexer \(name): the log of this writer is missing, and so are its votes")
+      Messages.warning("--indexer \(name): this writer's log is not among the input logs, so its votes are not counted")
     }
     return .known([IndexerEpoch(indexers: keys)])
   }
@@ -43,12 +43,13 @@ enum KnownIndexers {
     let found = try search.find()
     if !found.isUnknown, found.epochs.last.map({ Set($0.indexers) }) == Set(epochs[0].indexers) { return found }
     Messages.warning(
-      "the indexers of this base have changed, and --indexer does not say when: its members may have another order, and "
-        + "other final places")
+      "the indexers of this base have changed over time, which --indexer cannot express, so "
+        + "the order and the final places may differ from those at the members")
     Messages.hint(
       found.isUnknown
-        ? "their order needs the system core among the logs, or --base at a store that has the base"
-        : "these logs name other indexers: leave out --indexer for the order of the members")
+        ? "to get the members' order, include the system log among the logs, "
+          + "or use --base with a store that holds the base"
+        : "these logs name other indexers; leave out --indexer to get the members' order")
     return self
   }
 
@@ -66,17 +67,22 @@ enum KnownIndexers {
       let keys = missing.map { KeyIdentifier.encode($0) }.joined(separator: " ")
       return logs.wholeCopyCommand ?? "\(here: "hc-log replicate \(keys) --connect KEY@ADDRESS")"
     }
-    let consequence = "no place is shown as final, and its members may have another order"
+    let consequence = "so no place is shown as final, and the order may differ from the order at the members"
     switch self {
     case .known, .nobody:
       return
     case .unknown(let missing):
-      Messages.warning("these logs do not name the indexers of their base: \(consequence)")
-      if !missing.isEmpty { Messages.hint("the system core lists them, if it is among the logs: \(command(missing))") }
+      Messages.warning("these logs do not say who the indexers of their base are, \(consequence)")
+      if !missing.isEmpty {
+        Messages.hint(
+          "the system log lists the indexers; fetch it with \(command(missing)), and include it among the logs")
+      }
     case .hidden(let cores):
-      Messages.warning("the system core lacks blocks that name the indexers of this base: \(consequence)")
-      Messages.hint("a peer that has been there from the beginning has those blocks: \(command(cores))")
+      Messages.warning("the blocks of the system log that list the indexers are missing, \(consequence)")
+      Messages.hint("fetch the missing blocks from a peer that has the whole history: \(command(cores))")
     }
-    Messages.hint("name each with --indexer KEY; `ab-linearize status` lists them where the base is stored")
+    Messages.hint(
+      "you can name each indexer with --indexer KEY; `ab-linearize status` "
+        + "lists the indexers in a store that holds the base")
   }
 }

@@ -10,13 +10,13 @@ import ToolKit
 struct BaseOptions: ParsableArguments {
   @Option(
     name: .customLong("namespace"),
-    help: ArgumentHelp("The namespace of the store that holds the base; \"\" is the root.", valueName: "name"))
+    help: ArgumentHelp("The store's namespace that holds the base; \"\" is the root.", valueName: "name"))
   var namespace = "registry"
 
   @Option(
     name: .customLong("base"),
     help: ArgumentHelp(
-      "The base key, if the store has only copies of the logs.", valueName: "key"))
+      "The key of the base; needed if the store has only copies of the base's logs.", valueName: "key"))
   var base: KeyArgument?
 
   @OptionGroup var encryption: EncryptionOptions
@@ -43,7 +43,7 @@ struct BaseOptions: ParsableArguments {
         : "\(here: "ab-linearize follow --namespace \(SafeText.word(namespace)) --init --once")"
       throw ToolError(
         .negative, "the store holds no base" + (namespace.isEmpty ? "" : " in the namespace \(namespace)"),
-        hint: "\(creation) creates one; --namespace and --base name another")
+        hint: "\(creation) creates a base; to select an existing base, use --namespace or --base")
     }
     return try Autobase(folder, application(folder), key: base?.key, encryptionKey: encryption.key())
   }

@@ -58,8 +58,8 @@ struct OplogEncryption {
   func cipher(_ key: Fixed32, _ manifest: Manifest?) throws -> (any BlockEncryption)? {
     guard hasBaseKey || (manifest?.version ?? 1) < 2 else {
       throw ToolError(
-        .usage, "the log \(KeyIdentifier.encode(key)) can only be decrypted with the key of its base",
-        hint: "name it with --base KEY")
+        .usage, "decrypting the log \(KeyIdentifier.encode(key)) also requires the public key of its base",
+        hint: "pass the base key with --base KEY")
     }
     return base.oplog(key, manifest)
   }

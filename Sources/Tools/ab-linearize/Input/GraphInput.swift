@@ -19,17 +19,20 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "For named or piped logs: an indexer, whose log entries count as votes; repeatable, in order.", valueName: "log"
+      "With --input or piped logs: treat this log as an indexer, whose log "
+        + "entries are votes; repeat it for each indexer, in order.", valueName: "log"
     ))
   var indexer: [LogReference] = []
 
-  @Flag(name: .customLong("causal"), help: "Use the causal order of `view`, even for the logs of a base with indexers.")
+  @Flag(
+    name: .customLong("causal"),
+    help: "Use the classic Autobase's causal order, as `view` does, even if the base has indexers.")
   var causal = false
 
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "In the causal order: end at these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.",
+      "In the causal order: stop at these log entries (LOG:LENGTH[,LOG:LENGTH…]) instead of the newest ones.",
       valueName: "clock"))
   var clock: ClockArgument?
 
@@ -37,7 +40,8 @@ struct GraphInput: ParsableArguments {
 
   func validate() throws {
     if sources.isOfBase, sources.base.base == nil, !indexer.isEmpty {
-      throw ValidationError("--indexer needs --stdin or --input; a store's base knows its indexers")
+      throw ValidationError(
+        "--indexer needs --stdin or --input, because a base in a store already records its indexers")
     }
     if causal, !indexer.isEmpty { throw ValidationError("--indexer has no effect in the causal order") }
   }
@@ -99,7 +103,7 @@ struct GraphInput: ParsableArguments {
 
   private func refuseCausalOptions() throws {
     guard clock != nil || !inputs.freeze.isEmpty else { return }
-    throw ToolError(.usage, "--clock and --freeze need the causal order", hint: "add --causal")
+    throw ToolError(.usage, "--clock and --freeze work only in the causal order", hint: "add --causal")
   }
 
   private func isClassic(_ log: any CausalLog) throws -> Bool {

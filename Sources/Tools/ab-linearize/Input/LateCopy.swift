@@ -99,7 +99,7 @@ struct LateCopy {
       return try body()
     } catch LogError.blockNotAvailable(let index, _) {
       throw ToolError(
-        .negative, "block \(index) of the system core \(KeyIdentifier.encode(systemKey)) is not stored here",
+        .negative, "block \(index) of the system log \(KeyIdentifier.encode(systemKey)) is not stored here",
         hint: fetching)
     }
   }
@@ -108,11 +108,12 @@ struct LateCopy {
   func warnOfStart() {
     guard order.systemLength > 0 else { return }
     Messages.warning(
-      "this copy lacks \(copied.hasGaps ? "older writes" : "older blocks of the system core"), so places are counted "
-        + "from a later state, at system length \(order.systemLength)")
+      "this copy lacks \(copied.hasGaps ? "older writes" : "older blocks of the system log"), so the order and "
+        + "its place numbers start at a later state (length \(order.systemLength) of the system log)")
     Messages.hint(fetching)
     if !copied.hasGaps {
-      Messages.hint("--indexer KEY shows all log entries, in an order that the members may not have")
+      Messages.hint(
+        "pass --indexer KEY to see all log entries, though their order may then differ from the order at the members")
     }
   }
 
@@ -120,10 +121,13 @@ struct LateCopy {
   func warnOfDoubts() throws {
     if !copied.systemKeys.all.contains(systemKey) {
       Messages.warning(
-        "the order relies on the system core \(KeyIdentifier.encode(systemKey)), which no stored log entry names")
+        "the order is based on the system log "
+          + "\(KeyIdentifier.encode(systemKey)), although no stored log entry refers to that log")
     }
     for key in try order.unplacedWriters() {
-      Messages.warning("\(logs.text(key)) is left out: the copy of the system core lacks the record of that writer")
+      Messages.warning(
+        "the writer \(logs.text(key)) is left out of the order, because its "
+          + "record is missing from this copy of the system log")
     }
   }
 

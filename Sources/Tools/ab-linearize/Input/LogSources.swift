@@ -24,7 +24,8 @@ struct LogSources: ParsableArguments {
 
   @Option(
     name: .customLong("archive"),
-    help: ArgumentHelp("Read the logs of an hc-archive(5) instead of a store; repeatable.", valueName: "file"),
+    help: ArgumentHelp(
+      "Read the logs from this archive (see hc-archive(5)) instead of a store; repeatable.", valueName: "file"),
     completion: .file())
   var archive: [String] = []
 
@@ -52,6 +53,7 @@ struct LogSources: ParsableArguments {
     guard kind == S_IFIFO || kind == S_IFREG && status.st_size > 0 else { return }
     guard poll(&input, 1, 100) == 0 || input.revents & Int16(POLLIN) != 0 else { return }
     Messages.warning(
-      "reading the store \(SafeText.word(try location.resolve().path)); --stdin reads standard input instead")
+      "ignoring standard input, and reading the store "
+        + "\(SafeText.word(try location.resolve().path)); pass --stdin to read standard input instead")
   }
 }

@@ -243,7 +243,7 @@ final class OpenLogs {
     do {
       base = try sources.base.open(store)
     } catch var error as ToolError {
-      error.hints.append("name logs that belong to no base with --input")
+      error.hints.append("to read logs that do not belong to a base, name them with --input")
       throw error
     }
     encryption = OplogEncryption(base)

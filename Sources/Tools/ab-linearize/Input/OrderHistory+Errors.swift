@@ -14,31 +14,38 @@ extension Autobase {
 func warnOfLateStart(at systemLength: UInt64) {
   guard systemLength > 0 else { return }
   Messages.warning(
-    "this store lacks the oldest writes, so places are counted from a later state, at system length "
-      + "\(systemLength)")
+    "this store lacks the oldest writes, so the order and its place numbers start at "
+      + "a later state (length \(systemLength) of the system log)")
 }
 
 extension OrderHistory {
   func noPlace(_ node: Checkout, _ names: NodeNames) -> ToolError {
     if isBeforeStart(node) {
       return ToolError(
-        .negative, "\(names(node)) is final in a place before the first one here",
+        .negative,
+        "the log entry \(names(node)) is final, but its place is before the part of the order that is stored here",
         hint: "a store that has the base's oldest log entries can show that place")
     }
     guard let gap = gaps.first(where: { $0.node.key == node.key && $0.node.length <= node.length }) else {
-      return ToolError(.negative, "\(names(node)) is not here")
+      return ToolError(.negative, "the log entry \(names(node)) is not stored here")
     }
     if let unstored = gap.unstored {
       return ToolError(
-        .temporary, "\(names(node)) has no place: \(names(Checkout(key: node.key, length: unstored))) is not here",
-        hint: "\(here: "hc-log replicate") fetches it from peers")
+        .temporary,
+        "cannot place \(names(node)) in the order, because the log entry "
+          + "\(names(Checkout(key: node.key, length: unstored))) is not stored here",
+        hint: "\(here: "hc-log replicate") fetches the missing log entry from peers")
     }
     guard let missing = gap.missing else {
       return ToolError(
-        .negative, "\(names(node)) has no place: nothing of its log is read from length \(gap.node.length) on",
-        hint: "the atomic batch there is incomplete, or its block is not a message of this base")
+        .negative,
+        "cannot place \(names(node)) in the order, because its log cannot "
+          + "be read from log entry \(gap.node.length) on",
+        hint: "that log entry is part of an incomplete atomic batch, or is not valid in this base")
     }
     return ToolError(
-      .negative, "\(names(node)) has no place yet: \(names(gap.node)) waits for \(names(missing))")
+      .negative,
+      "cannot place \(names(node)) in the order yet: the log entry "
+        + "\(names(gap.node)) is waiting for \(names(missing))")
   }
 }

@@ -45,7 +45,8 @@ final class PipedLogs {
   func requireLog() throws {
     guard logs.isEmpty, hasOtherRecords else { return }
     throw ToolError(
-      .usage, "none of the records comes from a writer's log", hint: "`hc-log cat --oplog --writers` writes those")
+      .usage, "the piped input contains no records from a writer's log",
+      hint: "pipe in the output of `hc-log cat --oplog --writers`")
   }
 
   /// Whether the next record can probably be read without waiting.
@@ -140,14 +141,19 @@ final class PipedLogs {
       if seq < start?.length(of: key) ?? 0 { return false }
       // Receiving a block twice is harmless, but two different blocks mean that the log was forked.
       guard try log.block(at: seq) == block else {
-        throw ToolError(.integrity, "two different blocks \(seq) of \(KeyIdentifier.encode(key)): the log was forked")
+        throw ToolError(
+          .integrity,
+          "the input has two different versions of block \(seq) of the log "
+            + "\(KeyIdentifier.encode(key)), so the log was forked")
       }
       return false
     }
     guard seq == log.length else {
       throw ToolError(
-        .usage, "block \(log.length) of \(KeyIdentifier.encode(key)) is missing before block \(seq)",
-        hint: "logs are ordered from their beginning, which `hc-log cat --range` leaves out")
+        .usage,
+        "the input has block \(seq) of the log "
+          + "\(KeyIdentifier.encode(key)), but lacks the earlier block \(log.length)",
+        hint: "ordering needs each log from its first block, so do not use `hc-log cat --range`")
     }
     try log.append([block])
     return true

@@ -11,14 +11,14 @@ extension ViewError: ToolErrorConvertible {
     switch self {
     case .incompleteBatch(let key, let sequence):
       ToolError(
-        .temporary, "the batch around block \(sequence) of \(name(key)) is not complete",
-        hint: "\(here: "hc-log replicate") fetches it from peers")
+        .temporary, "the batch that contains block \(sequence) of the log \(name(key)) is incomplete",
+        hint: "\(here: "hc-log replicate") fetches the rest of the batch from peers")
     case .notAnOutput(let key):
       ToolError(
-        .refused, "\(name(key)) holds something other than a view",
+        .refused, "the log \(name(key)) contains data that is not a view",
         hint: "give --local-output an unused name; this log was not changed")
     case .outputChanged(let key):
-      ToolError(.temporary, "\(name(key)) is being written by another process", hint: "wait until that process ends")
+      ToolError(.temporary, "another process is writing to the log \(name(key))", hint: "wait until that process ends")
     case .appendOutsideApply, .truncationOfView, .baseClosed: ToolError(.refused, "\(self)")
     }
   }
@@ -31,7 +31,8 @@ extension ApplyError: ToolErrorConvertible {
   func toolError(_ name: (Fixed32) -> String) -> ToolError {
     let cause = (underlying as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(underlying)")
     return ToolError(
-      cause.status, "cannot apply log entry \(sequence + 1) of \(name(change)) and what follows it: \(cause.message)",
+      cause.status,
+      "cannot apply the log entries from number \(sequence + 1) of \(name(change)) onward: \(cause.message)",
       hints: cause.hints)
   }
 }

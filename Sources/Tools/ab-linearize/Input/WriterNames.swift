@@ -43,9 +43,10 @@ struct WriterNames {
   func entry(_ text: String, among keys: [Fixed32]) throws(ToolError) -> Checkout {
     guard let position = PositionArgument(argument: text), position.length > 0 else {
       throw ToolError(
-        .usage, "\(SafeText.message(text)) is not a log entry",
+        .usage, "\(SafeText.message(text)) is not a valid name for a log entry",
         hint:
-          "write it as WRITER:LENGTH, with the name of a log or node, or the beginning of a key; --record takes the name of a record"
+          "write WRITER:N, such as a:2, where WRITER is the name of a log or "
+          + "node, or a key prefix; to name a record, use --record"
       )
     }
     return Checkout(key: try key(position.log, among: keys), length: position.length)
@@ -78,7 +79,8 @@ struct WriterNames {
       named.isEmpty ? "have keys that begin with \(SafeText.message(prefix))" : "are called \(SafeText.message(text))"
     throw ToolError(
       .usage, "\(found.count) writers \(what)",
-      hint: (named.isEmpty ? "give more of the key: " : "give the key: ") + Self.list(found.map { names($0) }))
+      hint: (named.isEmpty ? "give a longer prefix of one of these keys: " : "give one of their keys instead: ")
+        + Self.list(found.map { names($0) }))
   }
 
   /// The writers with a name, which may be shortened as in the brief form.

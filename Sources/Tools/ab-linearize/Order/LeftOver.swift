@@ -13,15 +13,17 @@ enum LeftOver {
   static func report(_ gaps: [NodeOrder.Gap], unfinished: [Checkout] = [], fetchedBy command: String? = nil) throws {
     for gap in gaps { Messages.warning(text(gap)) }
     for node in unfinished { Messages.warning(unreadable(text(node))) }
-    if let command, gaps.contains(where: { $0.missing != nil }) { Messages.hint("\(command) fetches all writers") }
+    if let command, gaps.contains(where: { $0.missing != nil }) {
+      Messages.hint("\(command) fetches the logs of all writers")
+    }
     if !gaps.isEmpty || !unfinished.isEmpty { throw NegativeAnswer() }
   }
 
   static func text(_ gap: NodeOrder.Gap) -> String {
     let node = text(gap.node)
-    if let missing = gap.missing { return "\(node) waits for \(text(missing)), which is not in the input" }
+    if let missing = gap.missing { return "\(node) depends on \(text(missing)), which is not in the input" }
     if let unstored = gap.unstored {
-      return "\(node) and what follows in its log cannot be placed: block \(unstored - 1) is not here"
+      return "cannot order \(node) and the rest of that log, because block \(unstored - 1) is not stored here"
     }
     return unreadable(node)
   }
@@ -31,6 +33,6 @@ enum LeftOver {
   }
 
   private static func unreadable(_ node: String) -> String {
-    "\(node) cannot be placed: its batch is incomplete or its heads are wrong"
+    "cannot order \(node): its batch is incomplete, or its links to other log entries are invalid"
   }
 }

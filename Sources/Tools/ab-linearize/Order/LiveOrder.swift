@@ -102,9 +102,12 @@ final class LiveOrder {
     try logs.read { try members.advance(logs) }
     if members.hasOtherRule {
       throw ToolError(
-        .incompatible, "the indexers of this base have changed, and not by the operations of a registry or database",
+        .incompatible,
+        "--live cannot follow this base, because its indexers were changed by an "
+          + "operation that is not one of a hypertools database",
         hint:
-          "`ab-linearize follow` with its apply program keeps it up to date; without --live, the indexers are read from its system core"
+          "leave out --live to read the indexers from the system log, or keep the base up "
+          + "to date with `ab-linearize follow` and its apply program"
       )
     }
     if members.base.info.encryptionLength != replacements { anchor = (0, 0) }
@@ -152,7 +155,9 @@ extension LiveOrder {
       }
     } while try logs.wait(timeoutMilliseconds: 60_000) != .end
     if Signals.termination == nil, !hasBegun, let wait {
-      throw ToolError(.integrity, "the input has ended too early: \(wait)", hint: "did the command before it fail?")
+      throw ToolError(
+        .integrity, "the input has ended too early: \(wait)",
+        hint: "check whether the previous command in the pipe failed")
     }
     try output.end()
     try Signals.passOnTermination()
@@ -168,7 +173,8 @@ extension LiveOrder {
       return "block 0 of \(logs.text(log.key)) is not stored here; without --live, the order can begin at a later state"
     }
     if members == nil, !logs.inputs.isEmpty {
-      return "exactly one log must begin a base, with a log entry that refers to no other"
+      return "cannot find the start of the base: exactly one log must begin with "
+        + "a log entry that refers to no other log entry"
     }
     if let hole = members?.hole {
       return "block \(hole.index) of \(logs.text(hole.key)) is not stored here"

@@ -6,14 +6,16 @@ import ToolKit
 
 struct OrderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "order", abstract: "Print the entries of several logs in their merged order.")
+    commandName: "order", abstract: "Print the log entries of several logs in their merged order.")
 
   @OptionGroup var sources: LogSources
   @OptionGroup var spec: SpecOptions
 
   @Option(
     name: .customLong("indexer"),
-    help: ArgumentHelp("An indexer, whose log entries count as votes; repeatable, in order.", valueName: "log"))
+    help: ArgumentHelp(
+      "Treat this log as an indexer, whose log entries are votes; repeat it for each indexer, in order.",
+      valueName: "log"))
   var indexer: [LogReference] = []
 
   @OptionGroup var stream: StreamOptions
@@ -27,7 +29,7 @@ struct OrderCommand: ParsableCommand {
   @Option(name: .customLong("tail"), help: ArgumentHelp("Begin with the last n log entries.", valueName: "n"))
   var tail: UInt64?
 
-  @Flag(name: .customLong("decode"), help: "Add to each record its operation, and the name of the node that wrote it.")
+  @Flag(name: .customLong("decode"), help: "Add the decoded operation and the writer's name to each printed record.")
   var decode = false
 
   @Flag(
@@ -44,10 +46,12 @@ struct OrderCommand: ParsableCommand {
 
   func validate() throws {
     if text, stream.frames { throw ValidationError("only one of --text and --frames can be given") }
-    if json, text || stream.frames { throw ValidationError("--json excludes --text and --frames") }
-    if live, !indexer.isEmpty { throw ValidationError("--live finds the indexers itself, and takes no --indexer") }
+    if json, text || stream.frames { throw ValidationError("--json cannot be combined with --text or --frames") }
+    if live, !indexer.isEmpty {
+      throw ValidationError("--indexer cannot be combined with --live, which finds the indexers itself")
+    }
     if live, !sources.archive.isEmpty {
-      throw ValidationError("an archive does not grow: --live is for a store or a pipe")
+      throw ValidationError("--live cannot be combined with --archive, because an archive does not grow")
     }
   }
 

@@ -24,7 +24,7 @@ final class RecordedEffects: OrderEffects {
     case .skipped: return .skipped
     case nil:
       steps = nil
-      return .unknown(because: "this node has not applied it at this place")
+      return .unknown(because: "this node has not applied the log entry at this place")
     }
   }
 }

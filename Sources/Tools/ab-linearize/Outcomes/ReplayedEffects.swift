@@ -28,7 +28,7 @@ final class ReplayedEffects: OrderEffects {
     host = MembershipHost(logs.start.map { AppliedMembers($0.applied) } ?? AppliedMembers())
     early = logs.start.map { [view] in ($0.applied, RecordedEffects($0, view: view)) }
     lacksState = logs.lacksState
-    doubt = isKnown ? nil : "these logs do not name the indexers, so the nodes may have another order"
+    doubt = isKnown ? nil : "these logs do not name the indexers, so the order at the nodes may differ"
   }
 
   var members: Set<Fixed32> { host.membership.members }
@@ -45,7 +45,9 @@ final class ReplayedEffects: OrderEffects {
   }
 
   func next(_ batch: [OrderPlace]) -> BatchEffect {
-    if lacksState { return .unknown(because: "the copy lacks the state of the database from which its logs go on") }
+    if lacksState {
+      return .unknown(because: "this copy lacks the state of the database at the point where its logs begin")
+    }
     if let early, early.state.includes(batch[0].node) { return early.effects.next(batch) }
     let (start, isFounding) = (log.length, host.membership.known.isEmpty)
     if !batch[0].isIndexed { marks.append((batch[0].index, start, host.membership, doubt)) }
@@ -55,7 +57,7 @@ final class ReplayedEffects: OrderEffects {
       let origin = DatabaseRule.Origin(Ticket(place.node), isFirst: isFounding && place.node.length == 1)
       // Members and writes without conditions do not depend on the records, so it is worth going on.
       do { try rule.apply(value, from: origin, to: view, host: host) } catch {
-        doubt = doubt ?? "place \(place.index) cannot be applied here: \(error)"
+        doubt = doubt ?? "the log entry at place \(place.index) cannot be applied here: \(error)"
       }
     }
     return .applied(blocks: start..<log.length, doubt: doubt)

@@ -29,14 +29,16 @@ struct MoreWait {
 
   /// A log cannot be read past a block that a copy lacks, as after a compaction.
   static func hole(at block: UInt64, in log: String) -> MoreWait {
-    MoreWait(name: "copy", text: "block \(block) of \(log); this is the state before it, which may be long past")
+    MoreWait(
+      name: "copy", text: "block \(block) of \(log); this status ends before that block, and may be far out of date")
   }
 
   /// A copy lacks old blocks, so its order begins at a later state.
   static func beginning(before systemLength: UInt64, base: Fixed32) -> MoreWait {
     MoreWait(
       name: "copy",
-      text: "the history before system length \(systemLength), which \(wholeCopy(base)) fetches from a peer that has it"
+      text: "the history before length \(systemLength) of the system log, which "
+        + "\(wholeCopy(base)) fetches from a peer that has it"
     )
   }
 

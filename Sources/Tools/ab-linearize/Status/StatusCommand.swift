@@ -19,7 +19,10 @@ struct StatusCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("wait-indexed"),
-    help: "Wait until all log entries, or the first blocks of the view, are indexed and signed.")
+    help: """
+      Wait until all log entries are indexed and signed; if <length> is \
+      given, wait only for that many blocks of the view.
+      """)
   var waitIndexed = false
 
   @Flag(name: .customLong("wait-synced"), help: "Wait until all known blocks are stored here and ordered.")
@@ -33,9 +36,11 @@ struct StatusCommand: ParsableCommand {
   var length: UInt64?
 
   func validate() throws {
-    if length != nil, !waitIndexed { throw ValidationError("a length needs --wait-indexed") }
+    if length != nil, !waitIndexed {
+      throw ValidationError("the argument <length> can be given only with --wait-indexed")
+    }
     if !sources.isOfBase, waitIndexed || waitSynced {
-      throw ValidationError("--wait-indexed and --wait-synced need the base of a store")
+      throw ValidationError("--wait-indexed and --wait-synced cannot be combined with --stdin, --archive or --input")
     }
   }
 
@@ -44,8 +49,8 @@ struct StatusCommand: ParsableCommand {
     guard let store = opened?.store, opened?.isKept == true else {
       if waitIndexed || waitSynced {
         throw ToolError(
-          .usage, "no program updates this base here, so there is nothing to wait for",
-          hint: "\(here: "ab-linearize follow --base KEY") does")
+          .usage, "cannot wait, because this store has only copies of the base's logs, and nothing here applies them",
+          hint: "run \(here: "ab-linearize follow --base KEY") to keep the base up to date in this store")
       }
       let logs = try OpenLogs(sources, in: opened?.store)
       let told = try logs.naming { try logs.read { try ToldStatus(logs) } }
@@ -103,7 +108,7 @@ struct StatusCommand: ParsableCommand {
       guard rest > 0 else {
         throw ToolError(
           .temporary, "timed out: the base still waits for \(waits[0])",
-          hints: waits.dropFirst().map { "and for \($0)" })
+          hints: waits.dropFirst().map { "the base also waits for \($0)" })
       }
       // The goal moves while others write, so one request for votes at the start would not be enough.
       if waitIndexed, clock.now >= nextRequest {
@@ -124,7 +129,7 @@ struct StatusCommand: ParsableCommand {
     let waits = status.waits.map(text)
     guard let length, let view = status.views.first else { return waits }
     let done = min(view.indexedLength, view.signedLength)
-    return done >= length ? [] : ["block \(length - 1) of the view; \(done) are indexed and signed"] + waits
+    return done >= length ? [] : ["block \(length - 1) of the view (blocks indexed and signed so far: \(done))"] + waits
   }
 
   private func unsynced(_ status: AutobaseStatus) -> [String] {

@@ -21,7 +21,8 @@ struct ToldStatus {
   init(_ logs: OpenLogs) throws {
     guard logs.start == nil else {
       throw ToolError(
-        .negative, "these logs lack their beginning", hint: "`ab-linearize status --store DIR` asks their store")
+        .negative, "cannot work out the status, because these logs lack their oldest log entries",
+        hint: "run `ab-linearize status --store DIR` on the store that the logs come from")
     }
     if logs.copiedBase?.hasGaps == true, let late = try Self.fromLaterState(logs) {
       (status, unknown) = late
@@ -57,8 +58,8 @@ struct ToldStatus {
         }
       }
       throw ToolError(
-        .negative, "the log of the bootstrap writer is missing",
-        hint: "it is the log whose first log entry refers to no other one")
+        .negative, "the log of the writer that created the base (the bootstrap writer) is missing",
+        hint: "include the log whose first log entry refers to no other log entry")
     }
     if !keys.newest.isEmpty, let status = ToldStatus.replay(logs, bootstrap, keys.newest) {
       (self.status, unknown) = (status, holes)

@@ -27,7 +27,9 @@ struct DescribedValues {
       do { _ = try types.encoding(name) } catch {
         throw allTypes.contains(name)
           ? ToolError(.incompatible, "--type: \(error)")
-          : ToolError(.usage, "--spec has no type \(SafeText.word(type))", hint: "there are \(list(allTypes))")
+          : ToolError(
+            .usage, "the schema in the --spec folder has no type \(SafeText.word(type))",
+            hint: "the types are: \(list(allTypes))")
       }
       self.type = name
     } else if let path = DefinitionFile.dispatch.existingPath(in: folder) {
@@ -70,7 +72,9 @@ struct DescribedValues {
     let fitting = allTypes.filter { type in values.allSatisfy { json($0, as: type) != nil } }
     guard fitting.count == 1 else {
       throw ToolError(
-        .usage, "--spec has no dispatch.json, and \(fitting.isEmpty ? "none" : "several") of its types fit the values",
+        .usage,
+        "cannot detect the type of the values: the --spec folder has no dispatch.json, and "
+          + "\(fitting.isEmpty ? "none" : "several") of its types match the values",
         hint: "name the type of the values with --type: \(list(fitting.isEmpty ? allTypes : fitting))")
     }
     return fitting[0]

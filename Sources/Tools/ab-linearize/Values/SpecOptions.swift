@@ -6,13 +6,15 @@ import ToolKit
 struct SpecOptions: ParsableArguments {
   @Option(
     name: .customLong("spec"),
-    help: ArgumentHelp("Decode values by the schema.json and dispatch.json in this folder.", valueName: "dir"),
+    help: ArgumentHelp("Decode values with the schema.json and dispatch.json in this folder.", valueName: "dir"),
     completion: .directory)
   var folder: String?
 
   @Option(
     name: .customLong("type"),
-    help: ArgumentHelp("With --spec: the type of all values, if they do not begin with an id.", valueName: "name"))
+    help: ArgumentHelp(
+      "With --spec: decode all values as this type, for values that do not begin with an operation id.",
+      valueName: "name"))
   var type: String?
 
   @OptionGroup var hyperschema: HyperschemaOption

@@ -28,7 +28,9 @@ final class ValueDecoder {
     guard let value else { return nil }
     if described != nil {
       let operation = try described?.operation(value, in: logs)
-      if operation == nil { once { Messages.warning("some values do not fit --spec, and are shown as bytes") } }
+      if operation == nil {
+        once { Messages.warning("some values do not match the schema given with --spec, and are shown as bytes") }
+      }
       return operation
     }
     if let definition = definition(names) {
@@ -37,7 +39,11 @@ final class ValueDecoder {
       }
     }
     if !Terminal.isText(value) {
-      once { Messages.note("values of an unknown schema are shown as bytes; --spec DIR names their program's files") }
+      once {
+        Messages.note(
+          "values are shown as bytes, because their schema is unknown; pass --spec "
+            + "DIR with the application's schema files to decode them")
+      }
     }
     return nil
   }

@@ -13,7 +13,8 @@ struct ArchiveLogs {
   init(path: String) throws {
     if path == "-" {
       throw ToolError(
-        .usage, "the archive must be a file here, not a pipe", hint: "`hc-log import` reads pipes")
+        .usage, "this command needs the archive as a file, and cannot read it from standard input",
+        hint: "`hc-log import` can read an archive from a pipe")
     }
     self.path = path
     try OutputGuard.willRead(path)
@@ -38,7 +39,7 @@ struct ArchiveLogs {
       guard let log = try named.first ?? shown.first ?? byShortKey() else {
         throw ToolError(
           .negative, "the archive has no log \(reference.text)",
-          hint: "`hc-log ls --archive \(SafeText.word(path))` lists them")
+          hint: "`hc-log ls --archive \(SafeText.word(path))` lists the logs in the archive")
       }
       return (log, reference.text)
     }
@@ -55,7 +56,7 @@ final class ArchivedBlocks: BlockOrigin {
 
   init(_ log: ArchivedLog, as text: String, range: BlockRange) throws {
     guard let blocks = range.resolve(length: log.length) else {
-      throw ToolError(.negative, "\(text) has no such block: it has \(counted(log.length, "block"))")
+      throw ToolError(.negative, "the requested blocks are outside \(text), which has \(counted(log.length, "block"))")
     }
     self.log = log
     self.text = text
@@ -82,7 +83,7 @@ final class ArchivedBlocks: BlockOrigin {
       do { block = try log.block(at: index) } catch LogError.blockNotAvailable {
         throw ToolError(
           .negative, "block \(index) of \(text) is not in the archive",
-          hint: "--range \(index + 1).. continues after it"
+          hint: "pass --range \(index + 1).. to continue after the missing block"
         )
       }
       try body(index, block)

@@ -16,11 +16,11 @@ struct ExportCommand: ParsableCommand {
 
   @Option(
     name: [.customShort("o"), .customLong("output")],
-    help: ArgumentHelp("The archive; - or none means standard output.", valueName: "file"),
+    help: ArgumentHelp("The archive file to write (default, or -: standard output).", valueName: "file"),
     completion: .file())
   var output = "-"
 
-  @Option(name: .customLong("level"), help: ArgumentHelp("The zstd level, 1 to 19.", valueName: "n"))
+  @Option(name: .customLong("level"), help: ArgumentHelp("The zstd compression level, 1 to 19.", valueName: "n"))
   var level = ArchiveWriter.defaultLevel
 
   @Argument(help: "The logs: names or keys (default: all logs of the store).")
@@ -34,7 +34,7 @@ struct ExportCommand: ParsableCommand {
   func run() throws {
     if output == "-", Terminal.outputIsTerminal {
       throw ToolError(
-        .usage, "an archive is not written to the terminal", hint: "name a file with --output, or use a pipe")
+        .usage, "refusing to write a binary archive to the terminal", hint: "name a file with --output, or use a pipe")
     }
     let store = try location.open(isReadOnly: true)
     let names = try LogNames(store)
@@ -79,14 +79,15 @@ struct ExportCommand: ParsableCommand {
         let unproven = try export.unprovenBlockCount()
         if unproven > 0 {
           Messages.warning(
-            "the archive lacks \(counted(unproven, "stored block")) of \(name) that only an earlier head proves")
-          Messages.hint("\(here: "registry-admin backup") copies the whole store, with those blocks")
+            "the archive leaves out \(counted(unproven, "stored block")) of \(name), which "
+              + "can be verified only against an earlier signature of the log")
+          Messages.hint("\(here: "registry-admin backup") copies the whole store, including those blocks")
         }
         let missing = export.head.tree.length - min(export.head.tree.length, UInt64(blocks + unproven))
         if missing > 0 {
           Messages.warning(
-            "\(missing) of \(counted(export.head.tree.length, "block")) of \(name) "
-              + "\(missing == 1 ? "is" : "are") not stored here, nor in the archive")
+            "the archive lacks \(missing) of the \(counted(export.head.tree.length, "block")) of \(name), "
+              + "because \(missing == 1 ? "that block is" : "those blocks are") not stored here")
         }
         return JSON.object(record(export.head, blocks))
       }

@@ -10,7 +10,7 @@ import ToolKit
 
 struct ImportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "import", abstract: "Add the logs of an archive to the store, all or none.")
+    commandName: "import", abstract: "Add the logs of an archive to the store, in one transaction.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -23,11 +23,11 @@ struct ImportCommand: ParsableCommand {
     help: ArgumentHelp("The log's name in this store, if the archive has one log.", valueName: "name"))
   var name: LogReference?
 
-  @Argument(help: "The archive; - or none means standard input.", completion: .file())
+  @Argument(help: "The archive file to read (default, or -: standard input).", completion: .file())
   var file = "-"
 
   func validate() throws {
-    if let name, name.key != nil { throw ValidationError("--name takes a name, not a key") }
+    if let name, name.key != nil { throw ValidationError("--name must be a name, not a key") }
   }
 
   func run() throws {
@@ -71,8 +71,8 @@ struct ImportCommand: ParsableCommand {
     guard let name else { return }
     guard outcomes.count == 1, let outcome = outcomes.first else {
       throw ToolError(
-        .usage, "the archive has \(outcomes.count) logs, --name is for one",
-        hint: "import it without --name; logs are found by their keys")
+        .usage, "--name requires an archive with exactly one log, but this archive has \(outcomes.count)",
+        hint: "import the archive without --name, and refer to the logs by their keys")
     }
     let (folder, last) = name.name(in: store)
     if let known = try name.existing(in: store) {

@@ -41,7 +41,8 @@ final class BlockSource: BlockOrigin {
     self.follows = follows
     let head = try log.head()
     guard let blocks = range.resolve(length: head.length) else {
-      throw ToolError(.negative, "\(text) has no such block: it has \(counted(head.length, "block"))")
+      throw ToolError(
+        .negative, "the requested blocks are outside the log \(text), which has \(counted(head.length, "block"))")
     }
     reader = try BlockReader(log, as: text, in: store)
     self.range = blocks
@@ -83,13 +84,16 @@ final class BlockSource: BlockOrigin {
       if let fetchCommand {
         throw ToolError(
           .negative,
-          "block \(index) of \(text) is not stored here: a node that has joined later, or has compacted, lacks the "
-            + "beginning of the logs",
-          hint: "`\(fetchCommand)`, with the address of a node that has the block, fetches the rest")
+          "block \(index) of \(text) is not stored here: a node lacks the oldest "
+            + "blocks if it joined late or has compacted its history",
+          hint: "to fetch the missing blocks, run `\(fetchCommand)` with the address of a node that has them")
       }
       throw ToolError(
         .negative, "block \(index) of \(text) is not stored here",
-        hints: ["\(here: "hc-log replicate") fetches it from peers", "--range \(index + 1).. continues after it"])
+        hints: [
+          "\(here: "hc-log replicate") fetches the block from peers",
+          "pass --range \(index + 1).. to continue after the missing block",
+        ])
     } catch is LogTruncated where follows {
     } catch is Interrupted {}
   }

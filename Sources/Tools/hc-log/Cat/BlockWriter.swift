@@ -88,7 +88,8 @@ final class BlockWriter {
     guard !hasWarned else { return }
     hasWarned = true
     Messages.warning(
-      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), as may others")
-    Messages.hint("--length-prefixed and --json keep blocks apart")
+      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), which "
+        + "also separates the blocks in the output; later blocks may contain one, too")
+    Messages.hint("use --length-prefixed or --json to keep the blocks apart")
   }
 }

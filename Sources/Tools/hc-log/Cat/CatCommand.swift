@@ -14,7 +14,7 @@ struct CatCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var records: RecordOptions
 
-  @Flag(name: .customLong("json"), help: "Write records of hc-stream(5).")
+  @Flag(name: .customLong("json"), help: "Print the blocks as JSON records, see hc-stream(5).")
   var json = false
 
   @Flag(name: .customLong("oplog"), help: "Decode Autobase messages, and print them as log entries, see hc-stream(5).")
@@ -30,20 +30,20 @@ struct CatCommand: ParsableCommand {
 
   @Flag(
     name: [.customShort("f"), .customLong("follow"), .customLong("live")],
-    help: "Also write blocks that are appended later.")
+    help: "Keep running, and print blocks as they are appended.")
   var follow = false
 
   @Flag(
     name: .customLong("writers"),
-    help: "Print the logs of all writers of the base that a log belongs to (default: the registry).")
+    help: "Print the logs of all writers of a base: the base of the given log, or by default the store's database.")
   var writers = false
 
   @Option(
     name: [.customShort("r"), .customLong("range")], parsing: .unconditional,
-    help: ArgumentHelp("Only these blocks: 3..7, 3.., ..7, -10.., or one.", valueName: "range"))
+    help: ArgumentHelp("Only these blocks: a range (3..7, 3.., ..7, -10..) or one block number.", valueName: "range"))
   var range = BlockRange.all
 
-  @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last blocks, as --range -N..", valueName: "n"))
+  @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last n blocks.", valueName: "n"))
   var tail: UInt64?
 
   @Option(
@@ -55,15 +55,17 @@ struct CatCommand: ParsableCommand {
   var log: [LogReference] = []
 
   func validate() throws {
-    if archive != nil, follow { throw ValidationError("an archive does not grow: --follow is for a store") }
-    if log.isEmpty, archive == nil, !writers { throw ValidationError("a log is needed") }
-    if writers, archive != nil { throw ValidationError("--writers is for a store") }
-    if writers, log.count > 1 { throw ValidationError("--writers takes one log of the base, or none") }
+    if archive != nil, follow {
+      throw ValidationError("--follow cannot be combined with --archive, because an archive does not grow")
+    }
+    if log.isEmpty, archive == nil, !writers { throw ValidationError("give the name or key of a log to print") }
+    if writers, archive != nil { throw ValidationError("--writers cannot be combined with --archive") }
+    if writers, log.count > 1 { throw ValidationError("--writers accepts at most one log, which identifies the base") }
     if [records.null, records.lengthPrefixed, raw, isStream].count(where: { $0 }) > 1 {
       throw ValidationError("only one of --null, --length-prefixed, --raw and --json or --frames can be given")
     }
     if tail != nil, range != .all { throw ValidationError("only one of --tail and --range can be given") }
-    if follow, !range.isOpen { throw ValidationError("--follow needs a range without an end") }
+    if follow, !range.isOpen { throw ValidationError("with --follow, --range must be open-ended, such as 3..") }
   }
 
   func run() throws {
@@ -133,7 +135,8 @@ struct CatCommand: ParsableCommand {
     if let named = log.first { return try named.orMember(at: location) { try $0.find(in: store) } }
     guard let key = try RegistryNode.baseKey(in: store) else {
       throw ToolError(
-        .negative, "the store holds no registry", hint: "name a log of another base, or give the base key")
+        .negative, "the store holds no registry",
+        hint: "to print the writers of another base, give its base key or one of its logs")
     }
     return try store.get(key: key, isReadOnly: true)
   }

@@ -11,13 +11,14 @@ import TransportToolKit
 struct PeerStage: ParsableArguments {
   @Flag(
     name: .customLong("base"),
-    help: "With --live: run as the stage of a node that talks to its peers. The options below need this.")
+    help:
+      "With --live: run as the stage of a node that exchanges logs with its peers. The options below require --base.")
   var isChosen = false
 
   @OptionGroup var node: NodeOptions
 
   func validate() throws {
-    if !isChosen, let option = node.given.first { throw ValidationError("options such as \(option) need --base") }
+    if !isChosen, let option = node.given.first { throw ValidationError("\(option) can be used only with --base") }
   }
 
   func run(_ command: ReplicateCommand) throws {

@@ -36,7 +36,9 @@ struct ReplicateCommand: ParsableCommand {
   @Flag(name: .customLong("stdio"), help: "Replicate over standard input and output.")
   var stdio = false
 
-  @Flag(name: .customLong("initiator"), help: "With --stdio: start the handshake; exactly one side must.")
+  @Flag(
+    name: .customLong("initiator"),
+    help: "With --stdio: start the handshake. Exactly one of the two sides must pass this flag.")
   var initiator = false
 
   @Flag(
@@ -46,7 +48,8 @@ struct ReplicateCommand: ParsableCommand {
 
   @Option(
     name: .customLong("download"),
-    help: ArgumentHelp("What to download: all, head, or ranges such as 3..7,10..", valueName: "what"))
+    help: ArgumentHelp(
+      "What to download: all, head (only the signed length), or ranges of blocks such as 3..7,10..", valueName: "what"))
   var download = DownloadArgument.all
 
   @Option(
@@ -54,12 +57,12 @@ struct ReplicateCommand: ParsableCommand {
     help: ArgumentHelp("Admit only peers with this key; repeatable.", valueName: "key"))
   var allow: [KeyArgument] = []
 
-  @Flag(name: .customLong("ephemeral"), help: "Use a new key for this run instead of the store's key.")
+  @Flag(name: .customLong("ephemeral"), help: "Identify to peers with a temporary key instead of the store's key.")
   var ephemeral = false
 
   @Option(
     name: .customLong("timeout"),
-    help: ArgumentHelp("Without --live: give up after this time without data (default: 30s).", valueName: "time"))
+    help: ArgumentHelp("Without --live: give up if no data arrives for this long (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
   @Option(
@@ -76,7 +79,9 @@ struct ReplicateCommand: ParsableCommand {
   @OptionGroup var stage: PeerStage
   @OptionGroup var readiness: ReadinessOptions
 
-  @Argument(help: "The logs: names, or keys, even of logs not stored yet (default: all logs of the store).")
+  @Argument(
+    help:
+      "The logs, by name or key; a key may be that of a log that is not stored yet (default: all logs of the store).")
   var log: [LogReference] = []
 
   func validate() throws {
@@ -88,19 +93,21 @@ struct ReplicateCommand: ParsableCommand {
       throw ValidationError("only one of --whole-base and \(stage.isChosen ? "--base" : "--download") can be given")
     }
     if stage.isChosen {
-      if log.first?.key != nil { throw ValidationError("--base takes no logs, but --whole-base KEY copies a base") }
+      if log.first?.key != nil {
+        throw ValidationError("--base does not accept a key; to copy the logs of a base, use --whole-base KEY")
+      }
       if !live { throw ValidationError("--base needs --live") }
       guard stdio || initiator || ephemeral || !allow.isEmpty || !log.isEmpty || download.policy != .everything else {
         return
       }
       throw ValidationError(
-        "--base takes no logs, and none of --stdio, --initiator, --download, --allow and --ephemeral")
+        "--base cannot be combined with the names of logs, --stdio, --initiator, --download, --allow or --ephemeral")
     }
     if stdio, !listen.isEmpty || !connect.isEmpty {
-      throw ValidationError("only one of --stdio and --listen or --connect can be given")
+      throw ValidationError("--stdio cannot be combined with --listen or --connect")
     }
     if looksForPeers, isWhole {
-      throw ValidationError("one of --listen, --connect and --stdio is needed, or a log whose peers are in a DHT")
+      throw ValidationError("give --listen, --connect or --stdio, or name a log to look up its peers in a DHT")
     }
     if initiator, !stdio { throw ValidationError("--initiator needs --stdio") }
   }
@@ -113,7 +120,7 @@ struct ReplicateCommand: ParsableCommand {
   func run() throws {
     if stage.isChosen { return try stage.run(self) }
     if looksForPeers, try live ? !dht.serverNodes().isChosen : dht.nodes().isEmpty {
-      throw ToolError.noDHT("one of --listen, --connect and --stdio is needed, or a DHT with peers of the logs")
+      throw ToolError.noDHT("give --listen, --connect or --stdio, or a DHT in which to look up the peers of the logs")
     }
     // With --live, ignore the timeout in the settings: it is meant for single calls and may be too short for peers.
     let time = try live ? timeout?.milliseconds ?? 30_000 : Settings.timeoutMilliseconds(timeout)

@@ -24,8 +24,9 @@ final class StdioLink {
     for (descriptor, name) in [(Self.input, "input"), (Self.output, "output")] {
       if isatty(descriptor) == 1 {
         throw ToolError(
-          .usage, "standard \(name) is a terminal, --stdio needs a pipe or a socket to another process",
-          hint: "`socat EXEC:'hc-log replicate --stdio …' EXEC:'ssh HOST hc-log replicate --stdio --initiator …'`")
+          .usage, "standard \(name) is a terminal, but --stdio needs a pipe or a socket to another process",
+          hint: "for example: `socat EXEC:'hc-log replicate --stdio …' EXEC:'ssh "
+            + "HOST hc-log replicate --stdio --initiator …'`")
       }
       if fcntl(descriptor, F_GETFL) < 0 { throw .system("cannot use standard \(name)", errno) }
     }

@@ -75,7 +75,7 @@ final class StdioReplication: MuxCarrier {
       job.disconnected("\(error)", at: TransportLoop.now)
       end()
       if let error = error as? SecureStreamError {
-        throw ToolError(.integrity, "the other side does not speak this protocol: \(error)")
+        throw ToolError(.integrity, "the other side does not speak the replication protocol: \(error)")
       }
       throw error
     }
@@ -137,7 +137,8 @@ final class StdioReplication: MuxCarrier {
         hint: "one of the two sides needs --initiator")
     }
     if now >= lastRead + settings.idleTimeoutMilliseconds {
-      throw ToolError(.temporary, "nothing received for \(settings.idleTimeoutMilliseconds) ms")
+      throw ToolError(
+        .temporary, "timed out: the other side has sent nothing for \(settings.idleTimeoutMilliseconds) ms")
     }
     if stream != nil, now >= lastWrite + settings.keepAliveMilliseconds {
       lastWrite = now
@@ -173,7 +174,7 @@ final class StdioReplication: MuxCarrier {
     guard allowed.isEmpty || allowed.contains(outcome.remotePublicKey) else {
       throw ToolError(
         .refused, "the other side's key \(KeyIdentifier.encode(outcome.remotePublicKey)) is not allowed",
-        hint: "--allow admits it")
+        hint: "to admit this peer, pass its key with --allow")
     }
     announce(outcome.remotePublicKey)
     stream = job.replicator.attach(
@@ -206,7 +207,10 @@ final class StdioReplication: MuxCarrier {
     } else {
       secure.writeOutput { pending.append(contentsOf: $0) }
       if pending.count - pendingStart > settings.maximumOutputByteCount {
-        throw ToolError(.temporary, "the other side left more than \(settings.maximumOutputByteCount) bytes unread")
+        throw ToolError(
+          .temporary,
+          "the other side is not keeping up: more than "
+            + "\(settings.maximumOutputByteCount) bytes are waiting for it to read them")
       }
     }
     lastWrite = TransportLoop.now

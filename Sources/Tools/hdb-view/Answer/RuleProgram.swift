@@ -25,18 +25,21 @@ final class RuleProgram {
         switch try request() {
         case .hello(let offer):
           guard offer.mode == .base else {
-            throw ToolError(.usage, "the rule of a database needs a base with consensus: `ab-linearize follow`")
+            throw ToolError(
+              .usage,
+              "`hdb-view apply --answer` works only as the apply program of "
+                + "`ab-linearize follow`, not with a classic Autobase")
           }
           try send(.hello(ApplyHello(views: codec.views)))
         case .batch(let batch): try send(.answer(ApplyAnswer(id: batch.id, results: results(batch))))
-        case .block: throw Self.misfit("a block that was not asked for")
+        case .block: throw Self.misfit("received a block that was not requested")
         }
       }
     } catch is EndOfInput {}
   }
 
   private func results(_ batch: ApplyBatch) throws -> [ApplyResult] {
-    guard let state = batch.views.first else { throw Self.misfit("a batch without a view") }
+    guard let state = batch.views.first else { throw Self.misfit("received a batch without a view") }
     log.begin(state, isResuming: batch.isResuming)
     var results: [ApplyResult] = []
     do { for node in batch.nodes { results.append(try result(node)) } } catch let reason as CannotApply {
@@ -82,7 +85,7 @@ final class RuleProgram {
   private func block(at index: UInt64) throws -> [UInt8]? {
     try send(.get(ApplyGet(index: index)))
     guard case .block(let answer) = try request(), answer.index == index else {
-      throw Self.misfit("no answer to the question for block \(index)")
+      throw Self.misfit("the request for block \(index) was not answered")
     }
     return answer.blocks.first
   }
@@ -100,6 +103,7 @@ final class RuleProgram {
   private static func misfit(_ text: String) -> ToolError {
     ToolError(
       .usage, "the input does not follow ab-apply(5): \(text)",
-      hint: "--answer is for `ab-linearize follow --apply`; without it, `hdb-view apply` reads an order")
+      hint: "use --answer only under `ab-linearize follow --apply`; leave it "
+        + "out to read the output of `ab-linearize order`")
   }
 }

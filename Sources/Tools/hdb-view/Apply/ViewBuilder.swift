@@ -77,7 +77,8 @@ final class ViewBuilder {
     (hasOldEnd, earlier) = (isBroken, ahead.last ?? state)
     guard isBroken else { return }
     Messages.warning(
-      "another program truncated or cleared blocks of \(name): rebuilding it from the first log entry")
+      "another tool has truncated or cleared blocks of the log \(name), so "
+        + "the view is rebuilt from the first log entry")
   }
 
   private static func hasAllAfterCut(_ log: Hypercore) -> Bool {
@@ -86,12 +87,15 @@ final class ViewBuilder {
 
   private static func foreign(_ name: String, _ length: UInt64, _ made: UInt64) -> ToolError {
     guard made > 0 else {
-      return ToolError(.refused, "\(name) was not made by `hdb-view apply`", hint: "--log names another log")
+      return ToolError(
+        .refused, "the log \(name) already has data that `hdb-view apply` did not write",
+        hint: "choose another log with --log")
     }
     return ToolError(
-      .refused, "another program appended to \(name), a log of `hdb-view apply`",
+      .refused, "another tool has appended to the log \(name), which only `hdb-view apply` may write",
       hints: [
-        "\(here: "hc-log truncate \(name) 0") empties it, and the next run rebuilds it", "--log names another log",
+        "\(here: "hc-log truncate \(name) 0") empties the log, and the next run then rebuilds it",
+        "or choose another log with --log",
       ])
   }
 
@@ -118,14 +122,15 @@ final class ViewBuilder {
       node.seq > 1 || node.heads.contains(where: { $0.key != node.core })
     {
       throw ToolError(
-        .integrity, "the order has neither the first log entries of its base, nor the signed state after them",
-        hint: "`ab-linearize order` of this version writes that state, once its store has all of it")
+        .integrity, "the input lacks the first log entries of the base, and has no signed state to start from instead",
+        hint: "this version of `ab-linearize order` includes the signed state in "
+          + "its output, once its store holds the whole state")
     }
     let place = position ?? 0
     if let index = node.index, index != place {
       throw ToolError(
-        .usage, "found log entry \(index), expected log entry \(place)",
-        hint: "`ab-linearize order` writes log entries in order")
+        .usage, "the input is out of order: expected the log entry at place \(place), but found place \(index)",
+        hint: "pipe in the unchanged output of `ab-linearize order`")
     }
     position = place + 1
     waiting.append(node)
@@ -145,8 +150,9 @@ final class ViewBuilder {
       let target = try AppliedState.all(of: log, in: length..<length + 1).first ?? (length == 0 ? AppliedState() : nil)
     else {
       throw ToolError(
-        .integrity, "the order has changed from log entry \(length) on, although these log entries were final",
-        hint: "apply the whole order to a new log")
+        .integrity,
+        "the order of the input has changed from place \(length) on, although those places were already final",
+        hint: "apply the whole output of `ab-linearize order` to a new log")
     }
     (state, hasOldEnd, position, hasEnd) = (target, true, length, isLive)
     lastKept = min(lastKept, length)
@@ -174,8 +180,9 @@ final class ViewBuilder {
     earlier = state
     if let node = waiting.first {
       throw ToolError(
-        .integrity, "the order ends inside the atomic batch that begins with block \(node.seq) of a writer",
-        hint: "did the command before it fail?")
+        .integrity,
+        "the input ends in the middle of an atomic batch, which begins at block \(node.seq) of a writer's log",
+        hint: "check whether the previous command in the pipe failed")
     }
   }
 
@@ -207,16 +214,18 @@ final class ViewBuilder {
     // Only that state tells which log entries the view has had from the start.
     guard ahead.first?.nodes != 0 else {
       throw ToolError(
-        .usage, "the order begins with log entry \(index), and lacks the signed state from which \(logName) was made",
-        hint: "apply the whole order")
+        .usage,
+        "the input begins at place \(index), and lacks the signed state from which the log \(logName) was built",
+        hint: "pipe in the whole output of `ab-linearize order`")
     }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
       let held =
         isBroken
-        ? "the log is being rebuilt" : "the log holds \(counted(ahead.last?.nodes ?? 0, "log entry", "log entries"))"
+        ? "the view is being rebuilt"
+        : "the view was built from \(counted(ahead.last?.nodes ?? 0, "log entry", "log entries"))"
       throw ToolError(
-        .usage, "the order begins with log entry \(index), but no commit of the log ends there",
-        hint: "\(held); an order can always begin with the first log entry")
+        .usage, "the input begins at place \(index), but the view has no saved state at that place to continue from",
+        hint: "\(held); input that begins with the first log entry always works")
     }
     state = found
     ahead = ahead.drop { $0.nodes <= index }
@@ -244,7 +253,7 @@ final class ViewBuilder {
   }
 
   private func warnOfOtherBase() {
-    Messages.warning("\(logName) was made from the order of another base, and is replaced")
+    Messages.warning("replacing the contents of the log \(logName), which was built from a different base")
   }
 
   /// Changes the log and the state together, or neither.
@@ -254,7 +263,8 @@ final class ViewBuilder {
       mark = try store.write {
         guard try log.local(AppliedMark.key) == mark else {
           throw ToolError(
-            .refused, "another `hdb-view apply` has changed \(logName) meanwhile", hint: "--log names another log")
+            .refused, "another `hdb-view apply` changed the log \(logName) while this command was running",
+            hint: "choose another log with --log")
         }
         try body()
         let new = try AppliedMark(digest: state.digest, treeHash: log.treeHash()).encoded()

@@ -21,19 +21,21 @@ struct ApplyCommand: ParsableCommand {
   @OptionGroup var stream: StreamOptions
 
   @Option(
-    name: .customLong("log"), help: ArgumentHelp("The log of the view, created if missing.", valueName: "name"))
+    name: .customLong("log"),
+    help: ArgumentHelp("The log in which to build the view; created if it does not exist.", valueName: "name"))
   var log = RegistryView.name
 
   @Flag(name: .customLong("answer"), help: "Run as the program of `ab-linearize follow --apply`, see ab-apply(5).")
   var answer = false
 
-  @Argument(help: "The file with the records; - or none means standard input.", completion: .file())
+  @Argument(
+    help: "The file with the output of `ab-linearize order` (default, or -: standard input).", completion: .file())
   var file = "-"
 
   func validate() throws {
-    if log.isEmpty { throw ValidationError("--log takes a name") }
+    if log.isEmpty { throw ValidationError("--log needs the name of a log") }
     if answer, file != "-" || log != RegistryView.name || options.json || stream.frames {
-      throw ValidationError("--answer writes no log, and takes no file, --log, --json or --frames")
+      throw ValidationError("--answer writes no log, so it cannot be combined with a file, --log, --json or --frames")
     }
   }
 
@@ -48,8 +50,10 @@ struct ApplyCommand: ParsableCommand {
       if error is CannotApply, try builder?.undo() == true { throw error }
       guard let builder, builder.applied > 0 else { throw error }
       throw PartlyDone(
-        error, done: "\(log) has the view of the first \(counted(builder.state.nodes, "log entry", "log entries"))",
-        next: "apply the whole order again to continue")
+        error,
+        done: "the view in the log \(log) covers only the first "
+          + "\(counted(builder.state.nodes, "log entry", "log entries"))",
+        next: "to continue, run the command again with the whole input")
     }
     try report(try builder ?? open(in: store), in: store)
   }
@@ -76,8 +80,11 @@ struct ApplyCommand: ParsableCommand {
       case .node(let node):
         guard node.extra["indexersKnown"]?.bool != false else {
           throw ToolError(
-            .integrity, "the indexers of this base are unknown, so its members may have another order",
-            hint: "pipe its system core along with the logs, or use `ab-linearize order --store DIR` at a node")
+            .integrity,
+            "the indexers of this base are unknown, so the order of the "
+              + "input may differ from the order at the members",
+            hint: "pipe the base's system log along with the writers' logs, or use "
+              + "`ab-linearize order --store DIR` at a node")
         }
         if node.index == nil { try Self.requireOrder(node, after: last, builder?.signed) }
         last = (node.core, node.seq)
@@ -90,7 +97,8 @@ struct ApplyCommand: ParsableCommand {
       case .other: if let order = StreamOrder(record) { try builder?.settle(indexedLength: order.indexedLength) }
       case .block:
         throw ToolError(
-          .usage, "the records are blocks, not ordered log entries", hint: "`ab-linearize order --stdin` orders them")
+          .usage, "the input contains raw blocks, but ordered log entries were expected",
+          hint: "pipe the input through `ab-linearize order --stdin` first")
       default: break
       }
     }
@@ -104,18 +112,18 @@ struct ApplyCommand: ParsableCommand {
   ) throws {
     guard node.core == last?.core ?? node.core, node.heads.allSatisfy({ $0.key == node.core }) else {
       throw ToolError(
-        .usage, "the log entries are of several writers, and not ordered",
-        hint: "`ab-linearize order --stdin` orders them: put it before this command")
+        .usage, "the input contains log entries of several writers that have not been merged into one order",
+        hint: "pipe the input through `ab-linearize order --stdin` first")
     }
     guard last.map({ node.seq > $0.seq }) ?? (node.seq <= signed?.members[node.core]?.length ?? 1) else {
       throw ToolError(
-        .usage, "the log entries do not begin with the first one, or are not in their order",
-        hint: "`ab-linearize order` writes all of them in order")
+        .usage, "the input does not begin with the first log entry, or its log entries are out of order",
+        hint: "`ab-linearize order` prints all log entries in the right order")
     }
   }
 
   private func open(in store: Corestore) throws -> ViewBuilder {
-    guard let reference = LogReference(argument: log) else { throw ToolError(.usage, "--log takes a name") }
+    guard let reference = LogReference(argument: log) else { throw ToolError(.usage, "--log needs the name of a log") }
     let (folder, name) = reference.name(in: store)
     let target =
       try reference.key == nil ? reference.known(in: store) ?? folder.get(name: name) : reference.find(in: store)
@@ -128,7 +136,7 @@ struct ApplyCommand: ParsableCommand {
 
   private func report(_ builder: ViewBuilder, in store: Corestore) throws {
     let (key, head) = try builder.head()
-    if !builder.hasBegun { Messages.warning("the order has no log entries, \(log) was not changed") }
+    if !builder.hasBegun { Messages.warning("the input has no log entries, so the log \(log) was not changed") }
     let counts = builder.rule.counts
     let ignored = counts.filter { $0.key != .applied }.sorted { $0.key.rawValue < $1.key.rawValue }
     Messages.note(
@@ -148,10 +156,10 @@ extension RegistryApply.Outcome {
   fileprivate var text: String {
     switch self {
     case .applied: "applied"
-    case .unknownOperation: "their number is unknown"
-    case .undecodable: "they cannot be decoded"
-    case .wrongKeyLength: "their key is not 32 bytes long"
-    case .notRemovable: "they would remove the last indexer"
+    case .unknownOperation: "the operation id is unknown"
+    case .undecodable: "the data cannot be decoded"
+    case .wrongKeyLength: "the key is not 32 bytes long"
+    case .notRemovable: "the last indexer cannot be removed"
     }
   }
 }

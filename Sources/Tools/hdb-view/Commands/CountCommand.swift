@@ -16,7 +16,9 @@ struct CountCommand: ParsableCommand {
   @OptionGroup var query: QueryOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: ArgumentHelp("An index or collection, and values of fields.", valueName: "index"))
+  @Argument(
+    help: ArgumentHelp(
+      "The collection or index to search, optionally followed by values for its key fields.", valueName: "index"))
   var terms: [String] = []
 
   func run() throws {

@@ -23,7 +23,9 @@ struct DiffCommand: ParsableCommand {
 
   @Option(
     name: .customLong("load"),
-    help: ArgumentHelp("With --undo, in place of the lengths: only the writes of this load.", valueName: "name"),
+    help: ArgumentHelp(
+      "With --undo: undo only the writes of this bulk load, by the name that rpc-call printed. Give no lengths then.",
+      valueName: "name"),
     transform: { text in
       guard let load = LoadReference(text) else {
         throw ValidationError("expected the name of a load, as rpc-call printed it")
@@ -32,7 +34,7 @@ struct DiffCommand: ParsableCommand {
     })
   var load: LoadReference?
 
-  @Argument(help: "The length before: a number, or signed.")
+  @Argument(help: "The earlier length of the view: a number, or the word signed.")
   var before: LengthArgument?
 
   @Argument(help: "The later length of the view (default: the current length).")
@@ -40,7 +42,9 @@ struct DiffCommand: ParsableCommand {
 
   func validate() throws {
     if load == nil, before == nil { throw ValidationError("missing expected argument '<before>'") }
-    if load != nil, before != nil || !undoes { throw ValidationError("--load needs --undo, and takes no lengths") }
+    if load != nil, before != nil || !undoes {
+      throw ValidationError("--load requires --undo, and cannot be combined with lengths")
+    }
   }
 
   func run() throws {
@@ -63,7 +67,8 @@ struct DiffCommand: ParsableCommand {
     let dropped = try opened.read { try Self.dropped(named: entry, after: min(left, right), specification, state) }
     if let name = dropped.first?.name.prefix(while: { $0 != "~" }) {
       guard !undoes else { throw UndoWriter.refusal(ofDropped: dropped[0], at: min(left, right), isOnly: entry != nil) }
-      Messages.warning("\(name) was dropped since, and is called \(dropped[0].name) here")
+      Messages.warning(
+        "the collection \(name) has since been dropped; its old records are shown under the name \(dropped[0].name)")
     }
     let names = entry.map { [$0.name] + dropped.map(\.fullName) }
     var differences = try opened.read {
@@ -117,6 +122,6 @@ struct DiffCommand: ParsableCommand {
       counts[authored.distinctName ?? authored.writer.map(options.text) ?? "an unknown node", default: 0] += 1
     }
     let parts = counts.sorted { $0.key < $1.key }.map { "\(counted($0.value, "change")) by \(SafeText.line($0.key))" }
-    if !parts.isEmpty { Messages.note("these writes undo \(parts.joined(separator: ", "))") }
+    if !parts.isEmpty { Messages.note("the printed requests undo \(parts.joined(separator: ", "))") }
   }
 }

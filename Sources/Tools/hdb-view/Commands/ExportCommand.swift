@@ -5,7 +5,7 @@ import ToolKit
 
 struct ExportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "export", abstract: "Write all collections to a new SQLite file, as the tables that sql sees.")
+    commandName: "export", abstract: "Write all collections as tables into a new SQLite file.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -31,7 +31,9 @@ struct ExportCommand: ParsableCommand {
     }
     try export.copy(to: file.output)
     try file.finishWriting()
-    guard access(path, F_OK) != 0 else { throw ToolError(.refused, "another program has created \(path) meanwhile") }
+    guard access(path, F_OK) != 0 else {
+      throw ToolError(.refused, "another process created the file \(path) during the export")
+    }
     try file.commit()
     opened.end()
   }

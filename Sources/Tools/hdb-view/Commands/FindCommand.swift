@@ -17,7 +17,9 @@ struct FindCommand: ParsableCommand {
   @OptionGroup var list: ListOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: ArgumentHelp("An index or collection, and values of fields.", valueName: "index"))
+  @Argument(
+    help: ArgumentHelp(
+      "The collection or index to search, optionally followed by values for its key fields.", valueName: "index"))
   var terms: [String] = []
 
   func validate() throws {
@@ -25,7 +27,8 @@ struct FindCommand: ParsableCommand {
       bounds.isEmpty
     {
       throw ValidationError(
-        "an index, --where, --type, --owner, --drive-key or --search is needed; \(here: "hdb-view scan") prints all records"
+        "find needs an index name, --where, --type, --owner, --drive-key or "
+          + "--search; to print all records, use \(here: "hdb-view scan")"
       )
     }
   }

@@ -18,17 +18,18 @@ struct GetCommand: ParsableCommand {
 
   @Option(
     name: .customLong("collection"),
-    help: ArgumentHelp("The collection, when there are several.", valueName: "name"))
+    help: ArgumentHelp("The record's collection, if the database has several.", valueName: "name"))
   var collection: String?
 
   @Option(
     name: .customLong("key"),
-    help: ArgumentHelp("A field of the primary key; repeatable.", valueName: "field=value"))
+    help: ArgumentHelp("The value of one field of the primary key; repeatable.", valueName: "field=value"))
   var key: [String] = []
 
   @Argument(
     help: ArgumentHelp(
-      "The value of the primary key, or a JSON object with its fields; or the collection, and a value for each field.",
+      "The record's primary key: a single value, a JSON object with the key fields, "
+        + "or the collection followed by one value per key field.",
       valueName: "name"))
   var words: [String] = []
 
@@ -36,7 +37,9 @@ struct GetCommand: ParsableCommand {
   private var names: [String] { Array(words.dropFirst(words.count > 1 && collection == nil ? 1 : 0)) }
 
   func validate() throws {
-    if words.isEmpty == key.isEmpty { throw ValidationError("the record's name or --key is needed") }
+    if words.isEmpty == key.isEmpty {
+      throw ValidationError("give the record's primary key either as an argument or with --key, but not both")
+    }
   }
 
   func run() throws {

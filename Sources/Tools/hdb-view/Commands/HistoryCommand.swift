@@ -19,7 +19,9 @@ struct HistoryCommand: ParsableCommand {
 
   @Option(
     name: .customLong("range"), parsing: .unconditional,
-    help: ArgumentHelp("Only changes in these blocks of the view: 3..7, 3.., ..7, -10.., or one.", valueName: "range"))
+    help: ArgumentHelp(
+      "Only changes in these blocks of the view: a range (3..7, 3.., ..7, -10..) or one block number.",
+      valueName: "range"))
   var range = BlockRange.all
 
   @Option(
@@ -93,14 +95,16 @@ struct HistoryCommand: ParsableCommand {
     reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
     if key != nil, reading.state.writers is SystemWriters, isBrief {
       let words = ([collection] + names).compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
-      Messages.note("\(here: "ab-linearize explain --record \(words)") shows the log entries, and the writes that lost")
+      Messages.note(
+        "\(here: "ab-linearize explain --record \(words)") shows the log entries "
+          + "behind these changes, and any writes that were lost")
     }
     opened.end()
   }
 
   private func selectedBlocks(of length: UInt64) throws -> Range<UInt64> {
     if let blocks = range.resolve(length: length) { return blocks }
-    throw ToolError(.negative, "there is no such block: the view has \(counted(length, "block"))")
+    throw ToolError(.negative, "--range is outside the view, which has \(counted(length, "block"))")
   }
 
   private func writeRaw(_ opened: OpenView) throws {

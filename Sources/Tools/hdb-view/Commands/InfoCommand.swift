@@ -20,7 +20,7 @@ struct InfoCommand: ParsableCommand {
     let opened = try OpenView(location, view, peers.fetching, version)
     var reading: Reading?
     do { reading = try opened.reading(at: version.at, readsRecords: false) } catch let unknown as UnknownSchema {
-      unknown.warn("its records are not counted")
+      unknown.warn("the records cannot be counted")
     }
     let specification = reading?.specification
     let (state, length) = try reading.map { (state: $0.state, length: $0.length) } ?? opened.rawState(at: version.at)

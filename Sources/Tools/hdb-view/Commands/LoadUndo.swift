@@ -20,7 +20,9 @@ struct LoadUndo {
 
   /// - Parameter collection: the only one to undo; nil for all.
   func run(collection: String?) throws {
-    guard let node = opened.node else { throw ToolError(.usage, "--load needs the store of a node, without --view") }
+    guard let node = opened.node else {
+      throw ToolError(.usage, "--load works only on the store of a node, and cannot be combined with --view")
+    }
     let member = try StoreMember(node.store, directory: location.resolve().path)
     // One moment for all attempts, since a busy node always has some writes that are not signed.
     var caughtUp: CaughtUpNode?
@@ -46,7 +48,7 @@ struct LoadUndo {
       try writer.write(before: record.before, after: record.after, in: record.collection)
     }
     try writer.finish()
-    Messages.note("these writes undo the load's changes of \(counted(writer.recordCount, "record"))")
+    Messages.note("the printed requests undo the load's changes to \(counted(writer.recordCount, "record"))")
     warn(of: records)
     caughtUp?.warn()
   }
@@ -58,8 +60,8 @@ struct LoadUndo {
     }
     guard !entries.isEmpty, let writer = node.localKey else {
       throw ToolError(
-        .negative, "this node has stored no write of the load \(load)",
-        hint: "only the node to which the load was sent knows its writes; --store names the store of that node")
+        .negative, "this node has no writes from the bulk load \(load)",
+        hint: "only the node that received the load can undo it; pass that node's store with --store")
     }
     return (entries, writer)
   }
@@ -83,9 +85,12 @@ struct LoadUndo {
 
   private static func error(stale obstacle: FreshRead.Obstacle) -> ToolError {
     ToolError(
-      .temporary, "this node may lack later writes of the load's records: \(obstacle.rawValue)",
+      .temporary,
+      "cannot undo the load now, because this node may be missing later "
+        + "writes to the same records: \(obstacle.rawValue)",
       hint:
-        "try again when this node runs and reaches a majority; \(here: "registry-admin status") tells what it waits for"
+        "try again when this node is running and reaches a majority; "
+        + "\(here: "registry-admin status") shows what the node is waiting for"
     )
   }
 
@@ -94,20 +99,23 @@ struct LoadUndo {
     case .unsigned:
       ToolError(
         .temporary, "the load is not signed yet, so it is not certain which records it has replaced",
-        hint: "try again when this node reaches a majority; \(here: "registry-admin status") tells what it waits for")
+        hint: "try again when this node reaches a majority; "
+          + "\(here: "registry-admin status") shows what the node is waiting for")
     case .laterUnsigned:
       ToolError(
         .temporary,
         "writes after the load are not signed yet, so it is not certain which records the undo must leave alone",
-        hint: "try again when this node reaches a majority; \(here: "registry-admin status") tells what it waits for")
+        hint: "try again when this node reaches a majority; "
+          + "\(here: "registry-admin status") shows what the node is waiting for")
     case .compacted:
       ToolError(
         .negative, "the history of the load was compacted, so the records that it has replaced are gone",
-        hint: "a snapshot from before the load has them: `registry-admin restore` into a spare folder")
+        hint: "to recover the old records, restore a snapshot from before the load "
+          + "into a spare folder with `registry-admin restore`")
     case .notStored:
       ToolError(
         .temporary, "a part of the history since the load is not stored here",
-        hint: "a running node fetches it from its peers, unless they have compacted it")
+        hint: "a running node fetches the missing history from its peers, unless they have compacted it")
     }
   }
 
@@ -117,19 +125,19 @@ struct LoadUndo {
       Messages.warning("\(text(counted(records.count(where: kind), "record"))) (first: \(SafeText.line(first.name)))")
     }
     warn(of: \.isRewritten) {
-      "left out \($0) to which a later write has given the same value as the load"
-        + (load.nodeCount > 1 ? "; that write may be a repeat by the load at another node" : "")
+      "the undo skips \($0) that a later write has set to the same value as the load did"
+        + (load.nodeCount > 1 ? "; that write may be the load's own retry at another node" : "")
     }
     warn(of: { $0.isInterleaved && !$0.isRewritten }) {
-      "others have written \($0) between two writes of the load; only the load's writes after theirs are undone"
+      "other callers wrote \($0) between two writes of the load; only the load's writes after theirs are undone"
     }
     warn(of: { $0.isRestored && $0.isToBeUndone }) {
-      "these writes include \($0) that somebody has changed and set back since; "
-        + "unless that was the undo of a later load, they erase that caller's write"
+      "the undo includes \($0) that somebody changed after the load and then changed back; unless "
+        + "that was the undo of a later load, this undo erases that person's write"
     }
     guard load.nodeCount > 1 else { return }
     Messages.warning(
-      "the load was sent to \(load.nodeCount) nodes, and this is only the part that this node has stored")
+      "the load was sent to \(load.nodeCount) nodes, and this undo covers only the writes that this node accepted")
     Messages.hint("run the same command at the other nodes, too")
   }
 }

@@ -14,12 +14,14 @@ struct NodesCommand: ParsableCommand {
   @OptionGroup var peers: PeerOptions
 
   func run() throws {
-    guard let name = registry.name else { throw ToolError(.usage, "--base is needed: the base key") }
+    guard let name = registry.name else { throw ToolError(.usage, "give the base key of the database with --base") }
     let registry = try RemoteRegistry(name, peers.fetching.options(nil, isPast: false))
     let output = Output.standard()
     do { for node in try registry.servers() { try output.line("\(node)") } } catch let error as UnreadableBase {
       // The usual hint names an option that this command lacks.
-      throw ToolError(.incompatible, error.toolError.message, hint: "only the nodes of a database can be listed")
+      throw ToolError(
+        .incompatible, error.toolError.message,
+        hint: "this command can list nodes only for a base that is a hypertools database")
     }
     try output.flush()
   }

@@ -22,7 +22,7 @@ struct SQLCommand: ParsableCommand {
   @Flag(name: .customLong("exact"), help: "Keep CSV cells exact: no apostrophe before text that looks like a formula.")
   var isExact = false
 
-  @Argument(help: "One statement, in which each collection is a table.")
+  @Argument(help: "One SQL statement; each collection is available as a table.")
   var statement: String
 
   func validate() throws {

@@ -20,15 +20,21 @@ struct ScanCommand: ParsableCommand {
   @OptionGroup var list: ListOptions
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("raw"), help: "Print keys and values of the tree as bytes in hex, indexes included.")
+  @Flag(
+    name: .customLong("raw"), help: "Print the raw keys and values of the B-tree in hex, including those of indexes.")
   var raw = false
 
-  @Argument(help: "The collection or index, when there are several collections.")
+  @Argument(help: "The collection or index to print; needed if the database has several collections.")
   var collection: String?
 
   func validate() throws {
-    if raw, collection != nil { throw ValidationError("--raw covers all collections") }
-    if raw, needsFields { throw ValidationError("--raw knows no fields") }
+    if raw, collection != nil {
+      throw ValidationError("--raw prints all collections, so it cannot be combined with the name of a collection")
+    }
+    if raw, needsFields {
+      throw ValidationError(
+        "--raw does not decode fields, so it cannot be combined with conditions on fields, --explain, --sort or --csv")
+    }
   }
 
   private var needsFields: Bool { !query.conditions.isEmpty || query.explains || !list.sort.isEmpty || list.csv }
@@ -73,7 +79,7 @@ struct ScanCommand: ParsableCommand {
   private func bytes(_ texts: [String]) throws -> [UInt8]? {
     guard let text = texts.first else { return nil }
     guard texts.count == 1, let bytes = Hex.decode(text) else {
-      throw ToolError(.usage, "with --raw a bound is a key in hex, not \(text)")
+      throw ToolError(.usage, "with --raw, a range bound must be a single key in hex, not \(text)")
     }
     return bytes
   }

@@ -17,7 +17,7 @@ struct SchemaCommand: ParsableCommand {
   @OptionGroup var version: VersionOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: "Print this file as it is: schema, db or dispatch.")
+  @Argument(help: "Print one of the schema's JSON files unchanged: schema, db or dispatch.")
   var file: FileArgument?
 
   func run() throws {

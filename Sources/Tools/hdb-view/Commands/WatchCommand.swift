@@ -20,7 +20,8 @@ struct WatchCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Begin after this position (or give 0 or now), and print each change's position.", valueName: "position"))
+      "Begin after this position in the change feed (0 for the beginning, or now), and print each change's position.",
+      valueName: "position"))
   var since: String?
 
   @Option(help: ArgumentHelp("Only changes of this collection.", valueName: "name"))
@@ -41,7 +42,7 @@ struct WatchCommand: ParsableCommand {
   func validate() throws {
     if let count, count < 1 { throw ValidationError("--count must be at least 1") }
     if since != nil, version.at != nil, version.consistency == nil {
-      throw ValidationError("--since says where to begin, so leave out --at")
+      throw ValidationError("--since and --at cannot be combined, because both say where to begin")
     }
   }
 
@@ -140,7 +141,7 @@ struct WatchCommand: ParsableCommand {
 
   /// Reaching the timeout is a failure only if --count asked for more changes.
   private func timeOut(missing left: Int) throws {
-    if count != nil { throw ToolError(.temporary, "timed out with \(counted(left, "change")) missing") }
+    if count != nil { throw ToolError(.temporary, "timed out while waiting for \(counted(left, "more change"))") }
   }
 
   private func begin(_ opened: OpenView) throws -> (ChangeCursor, Specification) {
@@ -171,8 +172,12 @@ struct WatchCommand: ParsableCommand {
   private func catchUp(_ opened: OpenView) throws {
     do { try opened.catchUp(location, Fetching(nodes: nodes)) } catch let error as any ToolErrorConvertible {
       throw ToolError(
-        .temporary, "the signed view ends before the position: it lags, or comes from an older backup",
-        hints: [error.toolError.message, "try again later; or discard your copy of the records, and use --since 0"])
+        .temporary,
+        "the --since position is beyond the end of the signed view: the node "
+          + "is lagging, or was restored from an older backup",
+        hints: [
+          error.toolError.message, "try again later, or discard your copy of the records and start over with --since 0",
+        ])
     }
   }
 }

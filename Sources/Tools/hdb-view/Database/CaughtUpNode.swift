@@ -39,7 +39,7 @@ struct CaughtUpNode {
     if isUnconfirmed { Messages.warning("this node's state may be stale: \(FreshRead.Obstacle.unsupported.rawValue)") }
     guard silentCount > 0 else { return }
     Messages.warning(
-      "\(counted(silentCount, "member is", "members are")) silent; the undo may erase writes of the same values "
-        + "that have not arrived from there")
+      "\(counted(silentCount, "member is", "members are")) silent; if the same values were "
+        + "written there and have not arrived yet, the undo may erase those writes")
   }
 }

@@ -97,7 +97,7 @@ struct FieldTypes {
   }
 
   private func misfit(_ text: String, _ expected: String, _ name: String) -> ToolError {
-    ToolError(.usage, "\(name) should be \(expected), not \(text)")
+    ToolError(.usage, "the value of \(name) must be \(expected), not \(text)")
   }
 
   // MARK: Printing

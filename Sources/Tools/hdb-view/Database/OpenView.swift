@@ -67,8 +67,8 @@ final class OpenView {
     }
     if options.registry?.system != nil {
       throw ToolError(
-        .usage, "--system is for reading from other nodes",
-        hint: "\(here: "registry-admin init --system KEY") gives it to this store")
+        .usage, "--system can be used only when reading from other nodes",
+        hint: "to make this store trust a system key, run \(here: "registry-admin init --system KEY")")
     }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {
@@ -78,13 +78,14 @@ final class OpenView {
       present = PresentViews(store)
       if let successor = try log.userData(ReplacedView.successorKey).flatMap({ Fixed32($0) }) {
         Messages.warning(
-          "these records may be old: a peer has said that the key of the view is now \(KeyIdentifier.encode(successor))"
+          "these records may be stale: a peer has reported that the view has moved "
+            + "to the new key \(KeyIdentifier.encode(successor))"
         )
       }
     } else if try RegistryNode.baseKey(in: store) != nil {
       let node = try RegistryNode(store)
       guard options.registry?.base?.key ?? node.base.key == node.base.key else {
-        throw ToolError(.negative, "the store holds a different registry from the one that --base names")
+        throw ToolError(.negative, "the database in this store does not have the base key given with --base")
       }
       source = .registry(node)
       indexFolder = try location.resolve().path + "/index"
@@ -94,7 +95,8 @@ final class OpenView {
       throw ToolError(
         .negative, "the store holds no registry",
         hints: [
-          "\(here: "registry-admin init") creates one", "--view names another log, \(here: "hc-log ls") lists them",
+          "\(here: "registry-admin init") creates a registry",
+          "to read another log, name it with --view; \(here: "hc-log ls") lists the logs",
         ])
     }
   }
@@ -109,7 +111,8 @@ final class OpenView {
     switch (version.consistency, source) {
     case (.local?, .peers), (.local?, .proof):
       throw ToolError(
-        .usage, "only a node's own store has its local state", hint: "`rpc-call` reads the local state of other nodes")
+        .usage, "--consistency local works only on a node's own store",
+        hint: "use `rpc-call` to read the local state of another node")
     case (.fresh?, _): try catchUp(location, peers)
     default: break
     }
@@ -121,12 +124,13 @@ final class OpenView {
     case .registry(let node):
       let member = try StoreMember(node.store, directory: location.resolve().path)
       guard member.isRunning else {
-        throw ToolError(.temporary, "a fresh read needs the store's node, which is not running")
+        throw ToolError(.temporary, "a fresh read needs a running node, but the node of this store is not running")
       }
       _ = try member.client(timeoutMilliseconds: peers.timeoutMilliseconds()).freshStatus()
     case .peers(let view): try view.catchUp()
     case .log, .copy, .proof:
-      throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
+      throw ToolError(
+        .usage, "a fresh read works only on the store of a node (without --view), or when reading from other nodes")
     }
   }
 
@@ -219,9 +223,9 @@ final class OpenView {
   private func missing(_ what: String) -> ToolError {
     var hints = [
       "a running node fetches missing blocks on request: try again later, or use `rpc-call`",
-      "--base KEY --peer HOST:PORT reads from another node",
+      "to read from another node, pass --base KEY --peer HOST:PORT",
     ]
-    if case .log = source { hints[0] = "if `hdb-view apply` made the log, apply the same order again" }
+    if case .log = source { hints[0] = "if `hdb-view apply` built this log, run it again with the same input" }
     if case .copy(let base) = source { hints[0] = base.fetching + ", unless the peers have compacted that part" }
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
   }
@@ -267,7 +271,8 @@ final class OpenView {
       guard first == nil, case .log = source else { throw error }
       try requireRegistry(state)
       Messages.warning(
-        "the blocks that would hold a schema are not stored here: reading the view as that of a registry")
+        "cannot tell whether the view has a schema, because blocks are "
+          + "missing here; assuming the schema of a registry")
       return .registry
     }
   }
@@ -315,7 +320,8 @@ final class OpenView {
       case .copy(let base): return try base.current()
       case .peers(let view): return try view.current(encryption)
       case .proof(let proof):
-        return try ViewState(proof.key, signed: proof.log) { _ in throw ToolError(.usage, "a proof has no tree hashes")
+        return try ViewState(proof.key, signed: proof.log) { _ in
+          throw ToolError(.usage, "tree hashes cannot be read from a proof")
         }
       }
     }

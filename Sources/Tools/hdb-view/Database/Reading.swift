@@ -31,10 +31,11 @@ struct Reading {
 
   func incomplete(_ entry: SpecificationEntry) -> ToolError {
     ToolError(
-      .temporary, "the index \(entry.name) is new, and does not have all older records at length \(length)",
+      .temporary, "the index \(entry.name) is new, and does not yet cover all older records (at view length \(length))",
       hints: [
-        "\(here: "hdb-view scan \(entry.collection.name)") reads all records",
-        "\(here: "registry-admin schema set") adds them; if it was interrupted, run it again with the current schema",
+        "\(here: "hdb-view scan \(entry.collection.name)") reads all records without the index",
+        "\(here: "registry-admin schema set") adds the older records to the index; if "
+          + "it was interrupted, run it again with the current schema",
       ])
   }
 }

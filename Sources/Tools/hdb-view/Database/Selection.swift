@@ -121,7 +121,8 @@ struct Selection {
   private func explainEmptiness() {
     guard let doubtful else { return }
     Messages.warning(
-      "\(doubtful) was read as a value of the key; to compare other fields, use --where")
+      "the argument \(doubtful) was treated as a value of the key, not as a "
+        + "condition; use --where for conditions on other fields")
   }
 }
 

@@ -95,7 +95,8 @@ struct Specification {
     do {
       return try body()
     } catch {
-      throw ToolError(.incompatible, "\(path): \(error)", hint: "`registry-admin schema` builds and checks such files")
+      throw ToolError(
+        .incompatible, "\(path): \(error)", hint: "`registry-admin schema` builds and checks schema files")
     }
   }
 }
@@ -144,10 +145,12 @@ extension Specification {
     let names = (found.isEmpty ? entries : found).map(\.name).joined(separator: ", ")
     throw ToolError(
       .usage,
-      found.isEmpty ? "no collection or index is called \(name)" : "\(name) is ambiguous",
+      found.isEmpty
+        ? "no collection or index is called \(name)" : "the name \(name) matches more than one collection or index",
       hint: isAssumed
-        ? "the view is still empty, so it is read as that of a registry; another schema comes with its first blocks"
-        : "there are \(names)")
+        ? "the view is still empty, so the schema of a registry is assumed; the database's "
+          + "own schema, if any, arrives with the view's first blocks"
+        : "choose one of: \(names)")
   }
 
   /// Finds a collection by name; without a name, the only one, or the entries of a registry.
@@ -166,6 +169,6 @@ extension Specification {
     if collections.isEmpty { throw ToolError(.usage, "the schema has no collection") }
     throw ToolError(
       .usage, "there are several collections: name one\(option)",
-      hint: "there are \(collections.map(\.name).joined(separator: ", "))")
+      hint: "the collections are: \(collections.map(\.name).joined(separator: ", "))")
   }
 }

@@ -57,14 +57,16 @@ struct SpecificationEntry {
     }
     var result = start
     while !given.isEmpty {
-      guard result.count < key.count else { throw misfit("\(name) has no field for \(given[0].text)") }
+      guard result.count < key.count else {
+        throw misfit("too many values for the key of \(name): no key field is left for \(given[0].text)")
+      }
       let field = key[result.count]
       guard
         let next = given.firstIndex(where: {
           $0.name == nil || $0.name.map { ExactText($0) } == field.path.map { ExactText($0) }
         })
       else {
-        throw misfit("\(field.path ?? "a value") must be given as well, it comes first in \(name)")
+        throw misfit("\(field.path ?? "a value") must be given too, because it comes earlier in the key of \(name)")
       }
       result.append((field, try types.value(given.remove(at: next).text, field.type, field.path ?? name)))
     }
@@ -83,7 +85,9 @@ struct SpecificationEntry {
   func primaryKey(_ text: String) throws -> Value {
     guard text.utf8.first == UInt8(ascii: "{") else { return try primaryKey(terms: [text]) }
     let json: JSON
-    do { json = try JSON(parsing: text) } catch { throw ToolError(.usage, "the key is not JSON: \(error)") }
+    do { json = try JSON(parsing: text) } catch {
+      throw ToolError(.usage, "the record's key is not valid JSON: \(error)")
+    }
     return try primaryKey(json)
   }
 
@@ -101,7 +105,7 @@ struct SpecificationEntry {
   func primaryKey(terms: [String]) throws -> Value {
     let tuple = try tuple([], terms)
     if tuple.count == key.count { return query(tuple) }
-    throw misfit("the key has \(counted(key.count, "field")), not \(tuple.count)")
+    throw misfit("expected \(counted(key.count, "value")) for the record's key, but got \(tuple.count)")
   }
 
   private func primaryKey(_ json: JSON) throws -> Value {
@@ -109,7 +113,7 @@ struct SpecificationEntry {
     for field in key {
       let path = field.path ?? ""
       let found = path.split(separator: ".").reduce(Optional(json)) { $0?[String($1)] }
-      guard let found else { throw misfit("the key lacks \(path)") }
+      guard let found else { throw misfit("no value was given for the key field \(path)") }
       object.set(try types.value(found, field.type, path), at: path)
     }
     return object.value
@@ -117,7 +121,7 @@ struct SpecificationEntry {
 
   private func misfit(_ text: String) -> ToolError {
     let fields = key.map { "\($0.path ?? "value") (\($0.type))" }.joined(separator: ", ")
-    return ToolError(.usage, text, hint: "the key of \(name) is \(fields)")
+    return ToolError(.usage, text, hint: "the key of \(name) consists of \(fields)")
   }
 }
 

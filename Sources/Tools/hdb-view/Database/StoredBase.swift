@@ -38,7 +38,7 @@ final class StoredBase {
     }
     let core = try self.core(view.checkout.key)
     if core.length < view.checkout.length {
-      warn("the copy has \(core.length) of the view's \(view.checkout.length) blocks")
+      warn("this copy has only \(core.length) of the view's \(view.checkout.length) blocks")
     }
     return try ViewState(name: view.name, core, log: nil, cipher: core.manifest.flatMap { state.cipher(of: view, $0) })
   }
@@ -49,7 +49,8 @@ final class StoredBase {
       throw try unproven(logs)
     }
     guard checkpoint == nil || state.isOf(key) else {
-      throw ToolError(.integrity, "the core of --system belongs to another base than \(KeyIdentifier.encode(key))")
+      throw ToolError(
+        .integrity, "the system log given with --system does not belong to the base \(KeyIdentifier.encode(key))")
     }
     // An indexer may have named a later system core.
     logs = WriterLogs(store, base: key, encryptionKey: encryptionKey)
@@ -61,7 +62,7 @@ final class StoredBase {
     {
       warn(
         "writers have log entries that the indexers have not signed yet",
-        hint: "\(here: "ab-linearize order --base \(KeyIdentifier.encode(key))") shows them")
+        hint: "\(here: "ab-linearize order --base \(KeyIdentifier.encode(key))") shows the unsigned log entries")
     }
     return state
   }
@@ -70,10 +71,12 @@ final class StoredBase {
     var cores = BaseCores(key, encryptionKey: encryptionKey)
     _ = try cores.update { try store.has(key: $0) ? store.get(key: $0, isReadOnly: true) : nil }
     let trusting = cores.newestSystem.map {
-      "a writer names a system core without a proof from the base key; --system \(KeyIdentifier.encode($0)) trusts it"
+      "a writer refers to a system log that cannot be verified with the base key; pass "
+        + "--system \(KeyIdentifier.encode($0)) to trust that log anyway"
     }
     return ToolError(
-      .temporary, "the copy has no signed state of the base" + (logs.firstMissing.map { ": it lacks \($0)" } ?? ""),
+      .temporary,
+      "this store's copy of the base contains no signed state" + (logs.firstMissing.map { ": it lacks \($0)" } ?? ""),
       hints: [fetching] + [trusting].compactMap(\.self))
   }
 
@@ -81,7 +84,8 @@ final class StoredBase {
     if try store.has(key: view), case let core = try store.get(key: view, isReadOnly: true), core.length > 0 {
       return core
     }
-    throw ToolError(.temporary, "the copy lacks the view \(KeyIdentifier.encode(view))", hint: fetching)
+    throw ToolError(
+      .temporary, "this store's copy of the base lacks the view \(KeyIdentifier.encode(view))", hint: fetching)
   }
 
   var fetching: String {
@@ -90,7 +94,7 @@ final class StoredBase {
 
   private func warn(_ reason: String, hint: String? = nil) {
     guard !exchange(&hasWarned, with: true) else { return }
-    Messages.warning("these records may be old: \(reason)")
+    Messages.warning("these records may be stale: \(reason)")
     Messages.hint(hint ?? fetching)
   }
 }

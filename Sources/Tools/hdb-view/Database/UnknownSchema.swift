@@ -2,8 +2,8 @@ import ToolKit
 
 /// The view holds no definition, and nothing shows that it is a registry.
 struct UnknownSchema: ToolErrorConvertible {
-  private static let cause = "the view is not a registry's, and holds no schema"
-  private static let naming = "--spec DIR names the folder with its program's schema.json and db.json"
+  private static let cause = "the view contains no schema, and is not the view of a registry"
+  private static let naming = "pass --spec DIR, where DIR is the folder with the application's schema.json and db.json"
 
   /// Whether the view was still empty at an earlier read.
   let wasEmpty: Bool
@@ -11,7 +11,9 @@ struct UnknownSchema: ToolErrorConvertible {
   var toolError: ToolError {
     ToolError(
       .usage, Self.cause,
-      hints: [Self.naming, "scan, with the same options for the view, prints its keys and values as bytes"])
+      hints: [
+        Self.naming, "to see the raw keys and values, run the subcommand scan with the same options for the view",
+      ])
   }
 
   /// Says why a command prints something else than records.

@@ -57,10 +57,10 @@ struct ViewState {
       throw BeeError.invalidBlock(sequence: index, reason: Hyperbee2.reason).toolError
     }
     throw ToolError(
-      .incompatible, "the log holds no database",
+      .incompatible, "this log does not contain a database",
       hints: [
-        "\(here: "hc-log cat") shows what it holds",
-        "a view of an encrypted base needs --encryption-key FILE and --base KEY, both with the right key",
+        "\(here: "hc-log cat") shows what the log contains",
+        "if the log is a view of an encrypted base, pass --encryption-key FILE and --base KEY, and check both keys",
       ])
   }
 
@@ -72,14 +72,17 @@ struct ViewState {
   func givenUp(_ length: UInt64) -> ToolError {
     ToolError(
       .negative,
-      "length \(length) was compacted: changes are kept from block \(cut.start) on, and states from length \(cut.state) on",
-      hint: "another node, or an earlier backup, may still have it")
+      "the history at view length \(length) was removed by compaction; changes are available "
+        + "from block \(cut.start) on, and past states from length \(cut.state) on",
+      hint: "another node, or an earlier backup, may still have that history")
   }
 
   /// Says when changes from a block on are not all there.
   func warnOfCut(from start: UInt64) {
     guard start < cut.start else { return }
-    Messages.warning("history begins at block \(cut.start): before that, only the last change of each record is kept")
+    Messages.warning(
+      "the history before block \(cut.start) was compacted, so only the "
+        + "last change of each record is kept from that time")
   }
 
   /// - Parameter model: whose versions to show, if not those of all.
@@ -104,12 +107,15 @@ struct ViewState {
     case .signed?: return signedLength
     case .number(let number)?:
       guard number <= length else {
-        throw ToolError(.negative, "the view has \(ToolKit.counted(length, "block")), not \(number)")
+        throw ToolError(
+          .negative, "the length \(number) is beyond the end of the view, which has \(ToolKit.counted(length, "block"))"
+        )
       }
       if cut.lacks(stateAt: number) { throw givenUp(number) }
       guard let specification, try !isBoundary(number, specification) else { return number }
       throw ToolError(
-        .usage, "length \(number) is inside a transaction", hint: try boundaryHint(number, specification))
+        .usage, "cannot read the view at length \(number), which is in the middle of a transaction",
+        hint: try boundaryHint(number, specification))
     }
   }
 
@@ -136,7 +142,7 @@ struct ViewState {
     var (lower, upper) = (length - 1, length + 1)
     while try !isBoundary(lower, specification) { lower -= 1 }
     while try !isBoundary(upper, specification) { upper += 1 }
-    return "the nearest lengths are \(lower) and \(upper)"
+    return "the nearest valid lengths are \(lower) and \(upper)"
   }
 }
 

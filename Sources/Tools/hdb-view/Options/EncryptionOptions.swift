@@ -18,7 +18,9 @@ struct EncryptionOptions: ParsableArguments {
 
   @Option(
     name: .customLong("view-name"),
-    help: ArgumentHelp("With --base: the application's name for the view, if it is not detected.", valueName: "name"))
+    help: ArgumentHelp(
+      "With --base: the name that the application gave the view, if it is not detected automatically.",
+      valueName: "name"))
   var viewName: String?
 
   func validate() throws {
@@ -29,7 +31,9 @@ struct EncryptionOptions: ParsableArguments {
   func cipher(_ manifest: Manifest?) throws -> (any BlockEncryption)? {
     guard let file, let base = registry.base else { return nil }
     guard let manifest else {
-      throw ToolError(.temporary, "the manifest of the view is not stored here", hint: "--peer asks a node for it")
+      throw ToolError(
+        .temporary, "the view's manifest (its list of signers) is not stored here",
+        hint: "pass --peer to fetch the manifest from a node")
     }
     let key = try file.key()
     let name = viewName ?? ViewIdentity(baseKey: base.key, encryptionKey: key).name(of: manifest) ?? RegistryView.name

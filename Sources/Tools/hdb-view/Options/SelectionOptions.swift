@@ -6,16 +6,21 @@ import ToolKit
 
 /// The bounds of a search: `--gt`, `--gte`, `--lt`, `--lte`.
 struct BoundOptions: ParsableArguments {
-  @Option(name: .customLong("gt"), help: ArgumentHelp("Only records after this value.", valueName: "field=value"))
+  @Option(
+    name: .customLong("gt"),
+    help: ArgumentHelp("Only records whose key is greater than this value.", valueName: "field=value"))
   var gt: [String] = []
   @Option(
-    name: .customLong("gte"), help: ArgumentHelp("Only records at or above this value.", valueName: "field=value"))
+    name: .customLong("gte"),
+    help: ArgumentHelp("Only records whose key is greater than or equal to this value.", valueName: "field=value"))
   var gte: [String] = []
-  @Option(name: .customLong("lt"), help: ArgumentHelp("Only records before this value.", valueName: "field=value"))
+  @Option(
+    name: .customLong("lt"),
+    help: ArgumentHelp("Only records whose key is less than this value.", valueName: "field=value"))
   var lt: [String] = []
   @Option(
     name: .customLong("lte"),
-    help: ArgumentHelp("Only records up to and including this value.", valueName: "field=value"))
+    help: ArgumentHelp("Only records whose key is less than or equal to this value.", valueName: "field=value"))
   var lte: [String] = []
 
   func validate() throws {
@@ -70,7 +75,7 @@ struct RegistryFilter: ParsableArguments {
   var driveKey: KeyArgument?
   @Option(
     name: .customLong("search"),
-    help: ArgumentHelp("Only records in which all these words occur, whatever their case.", valueName: "words"),
+    help: ArgumentHelp("Only records that contain all these words, ignoring case.", valueName: "words"),
     transform: { [try TextSearch($0)].compactMap(\.self) })
   var texts: [TextSearch]?
 
@@ -87,7 +92,9 @@ struct RegistryFilter: ParsableArguments {
   /// collection.
   func target(_ terms: [String], in specification: Specification) throws -> (SpecificationEntry, [String]) {
     if let (field, index, value) = conditions.first {
-      if let first = terms.first { throw ToolError(.usage, "--type, --owner and --drive-key exclude \(first)") }
+      if let first = terms.first {
+        throw ToolError(.usage, "--type, --owner and --drive-key cannot be combined with the argument \(first)")
+      }
       return (try specification.entry(named: index), ["\(field)=\(value.fixed32?.description ?? value.string ?? "")"])
     }
     guard let first = terms.first, !first.utf8.contains(UInt8(ascii: "=")) else {

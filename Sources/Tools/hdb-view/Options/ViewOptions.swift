@@ -45,7 +45,9 @@ struct VersionOptions: ParsableArguments {
   var at: LengthArgument? { consistency ?? .local == .local ? length : .signed }
 
   func validate() throws {
-    if length != nil, consistency != nil { throw ValidationError("--at names a state, so leave out --consistency") }
+    if length != nil, consistency != nil {
+      throw ValidationError("--at and --consistency cannot be combined, because both choose the state to read")
+    }
   }
 }
 

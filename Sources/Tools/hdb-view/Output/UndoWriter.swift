@@ -18,7 +18,9 @@ struct UndoWriter {
 
   init(_ opened: OpenView, _ state: ViewState, _ specification: Specification, before: UInt64) throws {
     guard specification.isOfNode else {
-      throw ToolError(.usage, "--undo is for the view of a node, with its own schema", hint: "leave out --spec")
+      throw ToolError(
+        .usage, "--undo works only on the view of a node, read with the schema that is stored in the view",
+        hint: "leave out --spec")
     }
     (self.opened, definition) = (opened, specification.definition ?? .registry)
     versions = [before, state.length].map { VersionTable(state.database(specification, at: $0).bee) }
@@ -45,9 +47,11 @@ struct UndoWriter {
     try requests.finish()
     try Output.standard().flush()
     guard let models else { return }
-    Messages.warning("left out \(counted(models.count, "model")) with versions, such as \(models.first)")
+    Messages.warning(
+      "the undo skips \(counted(models.count, "model")) with published versions, such as \(models.first)")
     Messages.hint(
-      "\(here: "hc-drive undelete NAME") brings a model back, and \(here: "hc-drive tag") moves its branches")
+      "\(here: "hc-drive undelete NAME") restores a deleted model, and "
+        + "\(here: "hc-drive tag") moves a model's branches")
   }
 
   /// - Parameters:
@@ -56,8 +60,8 @@ struct UndoWriter {
   static func refusal(ofDropped collection: RecordCollection, at length: UInt64, isOnly: Bool) -> ToolError {
     let name = collection.name.prefix { $0 != "~" }
     return ToolError(
-      .refused, "\(name) was dropped since, so no write brings its records back",
-      hints: ["\(here: "hdb-view find \(name) --at \(length) --csv") prints the records that it had"]
-        + (isOnly ? [] : ["--collection undoes the changes of another collection"]))
+      .refused, "cannot undo changes to the collection \(name), because it has since been dropped",
+      hints: ["\(here: "hdb-view find \(name) --at \(length) --csv") prints the records that the collection had"]
+        + (isOnly ? [] : ["use --collection to undo only the changes to another collection"]))
   }
 }

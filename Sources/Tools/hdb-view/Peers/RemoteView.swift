@@ -46,7 +46,8 @@ final class RemoteView {
     guard let key = named.view?.key ?? named.registry?.base?.key else {
       if peers.isEmpty { return nil }
       throw ToolError(
-        .usage, "--peer needs the base key", hint: "--base KEY; `registry-admin key base` on a node prints it")
+        .usage, "--peer needs the base key",
+        hint: "pass --base KEY; `registry-admin key base` prints the key at any node")
     }
     // Ask the store first: finding the DHT may take a look-up of a name.
     let lookUp = Result {
@@ -62,9 +63,10 @@ final class RemoteView {
       guard try !peers.isEmpty || !dht.nodes().isEmpty else {
         if try lookUp.get() == .original { return nil }
         throw ToolError(
-          .usage, "no node of the registry is named, and the store does not hold it",
+          .usage, "the store does not hold this database, and no node was given to read it from",
           hint:
-            "--peer HOST:PORT names one, and --dht NODES finds them; \(here: "hc-log replicate --whole-base") makes a copy"
+            "name a node with --peer HOST:PORT, find nodes with --dht NODES, or make a "
+            + "local copy with \(here: "hc-log replicate --whole-base")"
         )
       }
       let registry = try RemoteRegistry(name, options)
@@ -82,7 +84,7 @@ final class RemoteView {
   private static func unlessUnreachable<R>(_ ask: () throws -> R) throws -> R? {
     do { return try ask() } catch let failure as any ToolErrorConvertible where failure.toolError.status == .temporary {
       let error = failure.toolError
-      Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
+      Messages.warning("these records come from the store's local copy, and may be stale: \(error.message)")
       for hint in error.hints { Messages.hint(hint) }
       return nil
     }
@@ -97,7 +99,8 @@ final class RemoteView {
         return .proven(registry)
       }
       Messages.warning(
-        "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old"
+        "no peer confirms that this is the view's current key; if the indexers have "
+          + "changed, the view has a new key and these records are stale"
       )
       for hint in hints { Messages.hint(hint) }
       return .named(view)
@@ -159,7 +162,8 @@ final class RemoteView {
       }
     }
     guard length >= exchange(&leastLength, with: 0) else {
-      throw ToolError(.temporary, "the nodes give an older state of the view than one of them has confirmed")
+      throw ToolError(
+        .temporary, "the nodes returned a stale view, older than the state that one of them has already confirmed")
     }
     let view = view
     cipher = try cipher ?? view.flatMap { try encryption.cipher($0.manifest()) }
@@ -184,7 +188,7 @@ final class RemoteView {
       if keptBlocks == nil {
         let bee = Hyperbee(log)
         guard try bee.endsBatch(at: cut.state) else {
-          throw ToolError(.incompatible, "a node says that it was compacted inside a transaction")
+          throw ToolError(.incompatible, "a node reports an invalid compaction point, in the middle of a transaction")
         }
         var (entries, found) = (try bee.at(cut.state).range(KeyRange()), Set<UInt64>())
         while let entry = try entries.next() { found.insert(entry.sequence) }

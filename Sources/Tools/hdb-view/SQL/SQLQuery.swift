@@ -17,7 +17,8 @@ struct SQLQuery {
   private let joinsByName: Bool
 
   static let refusal = ToolError(
-    .refused, "sql runs only statements that read, such as SELECT", hint: "`rpc-call` changes records")
+    .refused, "the sql command runs only read-only statements, such as SELECT", hint: "use `rpc-call` to change records"
+  )
 
   init(_ text: String, over all: [SQLTable]) throws {
     connection = try SQLConnection(path: "", name: "the temporary file of SQLite, in TMPDIR or /var/tmp")
@@ -31,14 +32,14 @@ struct SQLQuery {
       try? table.create(in: connection)
     }
     (tables, statement) = (named, try SQLStatement(text, connection))
-    guard statement.handle != nil else { throw ToolError(.usage, "the statement is empty") }
+    guard statement.handle != nil else { throw ToolError(.usage, "the SQL statement is empty") }
     // ATTACH and BEGIN count as reading, but have no columns.
     guard sqlite3_stmt_readonly(statement.handle) != 0, !statement.columns.isEmpty else { throw Self.refusal }
     guard let next = try? SQLStatement(statement.rest, connection), next.handle == nil else {
-      throw ToolError(.usage, "only one statement can be given")
+      throw ToolError(.usage, "only one SQL statement can be given")
     }
     if sqlite3_bind_parameter_count(statement.handle) > 0 {
-      throw ToolError(.usage, "the statement has a parameter, but sql cannot give it a value")
+      throw ToolError(.usage, "SQL parameters such as ? are not supported; write the value into the statement")
     }
   }
 
@@ -91,9 +92,9 @@ struct SQLQuery {
   }
 
   private static func hints(for message: String, all: [SQLTable], named: [SQLTable]) -> [String] {
-    if message.hasPrefix("no such table") { return ["there are \(SQLNames.list(all.map(\.name)))"] }
-    let quotes = #"a name like "order" or "unit price" needs double quotes, and a 'text' single ones"#
+    if message.hasPrefix("no such table") { return ["the tables are: \(SQLNames.list(all.map(\.name)))"] }
+    let quotes = #"a name like "order" or "unit price" needs double quotes, and a 'string' needs single quotes"#
     guard message.hasPrefix("no such column") else { return message.hasSuffix("syntax error") ? [quotes] : [] }
-    return named.map { "\($0.name) has \(SQLNames.list($0.columns.map(\.name)))" } + [quotes]
+    return named.map { "the table \($0.name) has the columns \(SQLNames.list($0.columns.map(\.name)))" } + [quotes]
   }
 }

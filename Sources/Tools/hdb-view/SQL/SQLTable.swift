@@ -55,7 +55,7 @@ struct SQLTable {
     do {
       try connection.execute("CREATE TABLE \(SQLNames.quoted(name)) (\(parts.joined(separator: ", ")))")
     } catch let error as ToolError where error.status == .usage {
-      throw ToolError(.incompatible, "SQLite cannot hold \(entry.name): \(error.message)")
+      throw ToolError(.incompatible, "cannot make an SQLite table from the collection \(entry.name): \(error.message)")
     }
   }
 

@@ -59,24 +59,28 @@ struct TimeCheck {
     // The twin comes first, since only its run shows the collation the bounds of expressions.
     let outcome = runTwin()
     if let unquotedDay {
-      Messages.warning("\(unquotedDay) without quotes is a subtraction, not a day")
+      Messages.warning("without quotes, \(unquotedDay) is a subtraction, not a date")
       Messages.hint("write '\(unquotedDay)'")
     } else if let name = functionComparedWithNumber {
-      Messages.warning("the text from \(name)() is compared with a number, and any text is greater than any number")
-      Messages.hint("compare it with a text in quotes, or make a number of it with unixepoch() or cast()")
+      Messages.warning(
+        "\(name)() returns text, but is compared with a number; in SQLite, any text is greater than any number")
+      Messages.hint("compare the result with quoted text, or convert it to a number with unixepoch() or cast()")
     }
     if let text = collation.unreadable {
       Messages.warning(
-        "a date was compared with \(JSON.string(String(text.prefix(100))).text()) as text, since that is not a valid time"
+        "\(JSON.string(String(text.prefix(100))).text()) is not a valid "
+          + "time, so it was compared with a date as plain text"
       )
       Messages.hint("write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or use datetime()")
     }
     switch outcome {
     case .agrees: return
     case .disagrees:
-      Messages.warning("an expression has compared times as text; compared as times, they give another answer")
+      Messages.warning(
+        "the result may be wrong: an expression compared times as text, and "
+          + "comparing them as times gives a different result")
     case .unfinished(let reason):
-      Messages.warning("gave up checking whether an expression has compared times as text: \(reason)")
+      Messages.warning("could not check whether an expression wrongly compares times as text: \(reason)")
     }
     Messages.hint("put COLLATE time after the expression, as in: coalesce(at, '') collate time >= '2012-01-31 08:00'")
   }
