@@ -63,7 +63,7 @@ struct ConflictText {
   }
 
   private func record(_ value: JSON) -> RecordText {
-    RecordText(value, keyPaths: conflict["collection"]?.string.flatMap(definition.keyPaths) ?? [])
+    RecordText(value, of: conflict["collection"]?.string.flatMap(definition.presentOrDroppedCollection))
   }
 
   private func text(_ parts: JSON?...) -> String {

@@ -28,7 +28,7 @@ struct BriefRecordExplanation {
     var table = Self.paragraph()
     table.add("winner", found.result(names))
     if let value = found.value {
-      let record = RecordText(value, keyPaths: found.record.collection.key.map(\.path))
+      let record = RecordText(value, of: found.record.collection)
       table.add("record now", value.isNull ? "none" : record.text(.whole))
     }
     for (title, text) in found.omissions { table.add(title, text) }

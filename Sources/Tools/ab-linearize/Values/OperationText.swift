@@ -91,7 +91,9 @@ struct OperationText {
     }
     if definition.programs.contains(where: { $0.operation == name }) { return addPlain(name, request) }
     let parts = name.split(separator: "-", maxSplits: 1).map(String.init)
-    if parts.count == 2, let kind = Change.Kind(rawValue: parts[0]), keyPaths(of: parts[1]) != nil {
+    if parts.count == 2, let kind = Change.Kind(rawValue: parts[0]),
+      definition.presentOrDroppedCollection(parts[1]) != nil
+    {
       return steps.append(step(kind, parts[1], request))
     }
     if !addCarried(by: request) { addModelOperation(name, request) }
@@ -149,7 +151,7 @@ struct OperationText {
       if change["ifAbsent"] != .none { step.condition = "(if absent)" }
       if let expected = change["ifUnchanged"] {
         step.condition = "(if unchanged)"
-        step.expected = RecordText(expected, keyPaths: keyPaths(of: collection) ?? [])
+        step.expected = RecordText(expected, of: definition?.presentOrDroppedCollection(collection))
       }
       steps.append(step)
     }
@@ -170,11 +172,10 @@ struct OperationText {
 
   private func step(_ kind: Change.Kind, _ collection: String, _ record: JSON) -> Step {
     let text = RecordText(
-      record, keyPaths: keyPaths(of: collection) ?? [], keepsNulls: kind == .patch, isComplete: kind == .put)
+      record, of: definition?.presentOrDroppedCollection(collection), keepsNulls: kind == .patch,
+      isComplete: kind == .put)
     return Step(name: SafeText.line("\(kind)-\(collection)"), record: text)
   }
-
-  private func keyPaths(of collection: String) -> [String]? { definition?.keyPaths(of: collection) }
 
   /// The name of a writer whose key a request has.
   private func writer(_ key: JSON?) -> JSON {
@@ -185,9 +186,18 @@ struct OperationText {
 }
 
 extension Definition {
-  /// The fields of a collection's key; nil if the database has never had that collection.
-  func keyPaths(of name: String) -> [String]? {
-    (collection(name) ?? droppedCollections.first { $0.name.isExactly(name) })?.key.map(\.path)
+  /// Nil if the database has never had a collection of that name.
+  func presentOrDroppedCollection(_ name: String) -> RecordCollection? {
+    collection(name) ?? droppedCollections.first { $0.name.isExactly(name) }
+  }
+}
+
+extension RecordText {
+  /// - Parameter collection: says which fields are the key, and which are dates; nil if the collection is unknown.
+  init(_ record: JSON, of collection: RecordCollection?, keepsNulls: Bool = false, isComplete: Bool = false) {
+    self.init(
+      collection?.withDatesAsText(record) ?? record, keyPaths: collection?.key.map(\.path) ?? [],
+      keepsNulls: keepsNulls, isComplete: isComplete)
   }
 }
 
