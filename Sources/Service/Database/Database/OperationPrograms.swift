@@ -76,7 +76,7 @@ extension OperationPrograms {
         return try view.get(collection, collection.key(key)).map { try collection.json($0) } ?? .null
       }
       if let text = answer.refusal { throw WriteRefusal(.refused, text) }
-      if answer["refuse"] != nil { throw FormError("the field refuse must be a string of 1 to 1024 bytes") }
+      if answer["refuse"] != nil { throw FormError("the field \"refuse\" must be a string of 1 to 1024 bytes") }
       guard program.replyType != nil, var rest = answer.object, let reply = rest["reply"] else {
         return ProgramAnswer(changes: try definition.changes(answer, nil), reply: nil)
       }

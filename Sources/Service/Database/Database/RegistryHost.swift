@@ -22,7 +22,9 @@ extension RegistryHost {
   public func replaceIndexers(by keys: [Fixed32], from system: Checkout) throws -> Bool { false }
 
   /// Fails, for hosts that know only indexers.
-  public func addPlainWriter(_ key: Fixed32) throws { throw CannotApply.schema("it has writers without a vote") }
+  public func addPlainWriter(_ key: Fixed32) throws {
+    throw CannotApply.schema("the database has writers without a vote")
+  }
 }
 
 extension ApplyHost: RegistryHost {

@@ -86,7 +86,7 @@ extension Definition {
   package func changes(_ json: JSON, _ stamp: Stamp?) throws(FormError) -> [Change] {
     let known = ["changes"] + (stamp != nil && json[WrittenRecords.flag] != .none ? [WrittenRecords.flag] : [])
     guard let items = try json.members(known)["changes"]?.array else {
-      throw FormError("the field changes must be a list")
+      throw FormError("the field \"changes\" must be a list")
     }
     var changes: [Change] = []
     for (index, item) in items.enumerated() {

@@ -218,7 +218,7 @@ extension Definition {
           change.kind != .delete,
           operation == .edit
             ? change.collection.allows(action, at: position) : change.collection.allowsInMergeEdit(action, at: position)
-        else { throw DecodingError.invalid("A step does not fit its field") }
+        else { throw DecodingError.invalid("A patch has an action that its field does not support") }
         let operand: Value =
           switch action {
           case .set: .null

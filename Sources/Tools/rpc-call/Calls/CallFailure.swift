@@ -75,7 +75,8 @@ extension CallFailure {
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
       hints = [
-        "JavaScript nodes, earlier releases and --exec methods support neither --consistency nor --once"
+        "JavaScript nodes, earlier releases and the --exec methods of "
+          + "rpc-serve support neither --consistency nor --once"
       ]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }

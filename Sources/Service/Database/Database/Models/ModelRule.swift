@@ -48,7 +48,7 @@ package struct ModelRule {
     guard let target = move.target else { return nil }
     if try notes.standing(name, target) == nil { return "\(name) has no version \(target.short)" }
     return present != nil && (present?.isTag == true || move.isTag)
-      ? "\(move.ref) already exists, and a tag cannot be moved or replace a branch" : nil
+      ? "\(move.ref) already exists; a tag cannot be moved, and cannot replace a branch" : nil
   }
 
   /// - Parameter writer: the log that has the operation.

@@ -39,7 +39,7 @@ package struct ColumnSpelling: Sendable, Equatable {
       return value
     }
     number = try read("number", "\"1,234.5\" or \"1.234,5\"") { Number(rawValue: $0.string ?? "") }
-    unit = try read("unit", "a string, together with the field number") { json["number"] == .none ? nil : $0.string }
+    unit = try read("unit", "a string (allowed only with \"number\")") { json["number"] == .none ? nil : $0.string }
     date = try read("date", "M/D/Y, D/M/Y or Y/M/D") { DateOrder(rawValue: $0.string ?? "") }
     firstYear = try read("firstYear", "a year") { (year) -> Int? in
       year.integer.flatMap { Self.firstYears.contains(Int($0)) ? Int($0) : nil }

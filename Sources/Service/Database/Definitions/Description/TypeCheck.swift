@@ -51,7 +51,8 @@ struct TypeCheck {
     description.wrong(
       "the type has more than \(Self.maximumFlagCount) optional fields", item,
       hint:
-        "further optional fields must be single values of built-in types: put lists and other types first, or make them required"
+        "optional fields after the first \(Self.maximumFlagCount) must be single values of built-in "
+        + "types: put lists and fields of other types first, or make them required"
     )
   }
 

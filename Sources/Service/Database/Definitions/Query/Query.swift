@@ -101,7 +101,7 @@ package struct Query: Sendable {
       RecordRange(collection, index: $0).key.map(\.path).joined(separator: ", ")
     }
     guard first.plans.isEmpty else {
-      throw FormError("after: expected the value of the field next from the previous page of the same query")
+      throw FormError("after: expected the value of \"next\" from the previous page of the same query")
     }
     throw FormError(
       "a bound with several fields must use the leading fields of one of these keys: "

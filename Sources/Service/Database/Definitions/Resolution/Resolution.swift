@@ -64,7 +64,7 @@ extension Resolution {
     }
     guard let named = items.lazy.compactMap({ $0[Self.repairs] }).first else { return nil }
     guard items.allSatisfy({ $0[Self.repairs] == named }) else {
-      throw FormError("all changes of a repair must have the same conflict id in the field repairs")
+      throw FormError("all changes of a repair must have the same conflict id in the field \"repairs\"")
     }
     let writeID = items[0][Self.writeIDMember]
     guard items.allSatisfy({ $0[Self.writeIDMember] == writeID }) else {
@@ -88,8 +88,8 @@ extension Resolution {
     let conflict = try Self.id(members[Self.dismiss] ?? .null)
     guard let names = members["names"]?.array, conflict.isAbout(names) else {
       throw FormError(
-        "the field names does not match the id of the conflict; `ab-linearize "
-          + "conflicts --dismissals` prints valid dismissals")
+        "the field \"names\" does not match the id of the conflict; "
+          + "`ab-linearize conflicts --dismissals` prints valid dismissals")
     }
     self.init(conflict: conflict, changes: [], names: names, writeID: nil)
   }

@@ -5,7 +5,8 @@ extension NodeStatus {
     switch refusal.state {
     case .unconfirmed where live != nil:
       let text =
-        "its peers to confirm where its log ends, which it needs for voting after a reboot or move: \(refusal.remedy)"
+        "its peers to confirm where its log ends; after a reboot or move, the "
+        + "node cannot vote until they do: \(refusal.remedy)"
       return [NodeWait(.unconfirmed, text)]
     case .frozen:
       return [

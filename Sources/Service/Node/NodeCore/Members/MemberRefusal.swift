@@ -73,8 +73,8 @@ package struct MemberRefusal: Error {
     case .lastIndexerReplaced: "the last indexer cannot be replaced"
     case .keepsVote: "\(name(key)) was once added with a vote, so it cannot replace a plain writer"
     case .lockedOut(let indexers, _):
-      "signing may stop, because a private node would not recognize these "
-        + "indexers, which are needed but send no heartbeats: "
+      "signing may stop, because it needs indexers that send no heartbeats, "
+        + "and a private node cannot recognize these indexers: "
         + indexers.map(name).joined(separator: ", ")
     case .notAWriter: "\(name(key)) is not a writer"
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"

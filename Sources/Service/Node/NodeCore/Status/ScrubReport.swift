@@ -46,7 +46,8 @@ package struct ScrubReport: Sendable, Equatable {
     }
     let text =
       loss.blocks.isEmpty
-      ? "a repair of \(name(loss.log)), whose head is damaged: replace the node, or restore a backup"
+      ? "a repair of \(name(loss.log)), whose head (the record of its length and "
+        + "signature) is damaged: replace the node, or restore a backup"
       : "a peer with block \(loss.blocks.lowerBound) of \(name(loss.log)), which is damaged at this node; if "
         + "no peer has the block, restore a backup, or run `registry-admin compact` if the block holds only "
         + "history"

@@ -51,6 +51,6 @@ package struct StoreSpace: Sendable {
 
   package static func advice(trash: UInt64?) -> String? {
     guard let trash, trash > 0 else { return nil }
-    return "the trash uses up to \(sizeText(trash)), which `hc-drive trash --empty` deletes permanently"
+    return "the trash uses up to \(sizeText(trash)); `hc-drive trash --empty` deletes its contents permanently"
   }
 }

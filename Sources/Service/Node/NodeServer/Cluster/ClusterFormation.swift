@@ -125,7 +125,10 @@ package final class ClusterFormation: RPCService {
       }
     guard reasons.isEmpty else { return .wait(reasons) }
     guard own == cluster.addresses[0] else {
-      return .wait(["\(cluster.addresses[0]), whose address sorts first, has yet to create the database"])
+      return .wait([
+        "the node at \(cluster.addresses[0]), whose address sorts first in "
+          + "--cluster, has not created the database yet"
+      ])
     }
     return mayCreate ? .create : .wait(["no node has a database, and --no-create keeps this node from creating one"])
   }

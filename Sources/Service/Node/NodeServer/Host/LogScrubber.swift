@@ -151,7 +151,7 @@ final class LogScrubber: @unchecked Sendable {
     save(next)
     let text = lost.first.map {
       $0.isEmpty
-        ? "The head of \(name) is damaged"
+        ? "The head of \(name) (the record of its length and signature) is damaged"
         : "Block \($0.lowerBound) of \(name) is damaged, and is being downloaded again"
     }
     reporter.notice(text ?? "Repaired damage in \(name)", event: "log-damaged")

@@ -55,8 +55,8 @@ struct LogEndCheck {
   }
 
   private static let unconfirmedNotice =
-    "No peer has confirmed where this node's log ends since a reboot or move. The node "
-    + "accepts writes, but votes only after a peer has confirmed that"
+    "After a reboot or move, no peer has confirmed yet where this node's log ends. The node "
+    + "accepts writes, but does not vote until a peer confirms the end of the log"
 
   private enum Finding {
     /// No peer that counts has more of the log.

@@ -38,7 +38,9 @@ extension RegistryService {
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let plans = query.plans
-    guard !plans.isEmpty else { throw FormError("after: expected the value of the field next from the previous count") }
+    guard !plans.isEmpty else {
+      throw FormError("after: expected the value of \"next\" from the reply to the previous count")
+    }
     do {
       let executor = try QueryExecutor(plans, in: records, onlyCounts: kind == "count")
       return try kind == "explain" ? executor.plan.json.utf8() : advance(executor, in: records, for: call).bytes()

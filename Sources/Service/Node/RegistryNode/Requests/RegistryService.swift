@@ -253,7 +253,7 @@ public final class RegistryService {
     let method = definition.method(call.method)
     if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
       throw RegistryFailure.refused(
-        "This is the database \(definition.name), not a registry; its methods take JSON: "
+        "This is the database \(definition.name), not a registry; it has these methods, which take JSON: "
           + definition.methodNames.joined(separator: ", "), .otherSchema)
     }
     guard let method else { throw RegistryFailure.unknownMethod(call.method) }
