@@ -13,7 +13,8 @@ struct AddWriterCommand: AuditedCommand {
   var isDryRun = false
 
   @Flag(
-    name: .customLong("no-vote"), help: "Make the node a plain writer, which does not vote; an indexer loses its vote.")
+    name: .customLong("no-vote"),
+    help: "Make the node a plain writer, which does not vote; if it is an indexer now, it loses its vote.")
   var isPlain = false
 
   @Flag(

@@ -98,8 +98,8 @@ struct CompactCommand: AuditedCommand {
     }
     if keptCount == 0, report.outdatedReplyCount > 0 {
       Messages.warning(
-        "copies of overwritten or deleted records remain in "
-          + "\(counted(report.outdatedReplyCount, "stored reply", "stored replies")) to writes")
+        "the database stores its replies to writes, and overwritten or deleted records remain in "
+          + "\(counted(report.outdatedReplyCount, "stored reply", "stored replies"))")
     }
     if let obstacle = report.obstacle { Messages.hint(Self.remedy(obstacle)) }
     if report.filesKeepSpace {
@@ -166,7 +166,9 @@ extension CompactCommand: CompactionHost {
       Messages.warning(
         "the history to be deleted contains \(counted(count, "conflict")), "
           + "which this node can no longer show afterwards")
-      Messages.hint("to keep the lost writes, first save the output of \(here: "ab-linearize conflicts --json")")
+      Messages.hint(
+        "to keep the writes that lost those conflicts, first save the "
+          + "output of \(here: "ab-linearize conflicts --json")")
     case .unerased(let collection):
       let (text, remedy) = SchemaDropCommand.unerased(collection)
       Messages.warning(text)
@@ -181,7 +183,7 @@ extension CompactCommand: CompactionHost {
       Messages.hint("--drop-hashes takes effect once all members run hypertools 0.6.0 or later")
     case .unsignedChanges:
       Messages.warning(
-        "some changes are not signed yet, so the values that they overwrite may not be deleted: compact again later")
+        "some changes are not signed yet, so the values that they overwrite might not be deleted: compact again later")
     }
   }
 

@@ -120,7 +120,7 @@ struct InviteCommand: AuditedCommand {
       if options.json { try output.line(.object(object(item, state: state))) }
       let user = item.user.map { user in
         let key = options.text(user)
-        let remark = awaited.contains(user) ? ", added when it runs" : ""
+        let remark = awaited.contains(user) ? ", joins once it runs" : ""
         return Table.Cell(nodes.beside(key) + remark, brief: (nodes.name(user) ?? BriefText.shortKey(key)) + remark)
       }
       table.add(cells: [

@@ -20,8 +20,8 @@ struct PrivacyCommand: AuditedCommand {
   @Flag(
     name: .customLong("force"),
     help: """
-      Proceed even if the change may lock out indexers that are needed, or \
-      lets tokens with read limits read everything.
+      Proceed even if the change may lock out indexers that are needed, or would \
+      let tokens with a read:PREFIX limit read everything.
       """)
   var isForced = false
 

@@ -20,6 +20,6 @@ struct RecoverQuorumCommand: AuditedCommand {
   var isForced = false
 
   @Argument(
-    help: "The local keys or names of all lost indexers (with --dry-run, default: the silent ones).")
+    help: "The local keys or names of all lost indexers; if you give none, --dry-run assumes the silent indexers.")
   var lost: [NodeArgument] = []
 }

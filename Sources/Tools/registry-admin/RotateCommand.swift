@@ -25,8 +25,8 @@ struct RotateCommand: AuditedCommand {
   @Option(
     name: .customLong("seen-within"),
     help: ArgumentHelp(
-      "If this node is not running: count a member as up if it last wrote "
-        + "within this time before the newest log entry.",
+      "If this node is not running: count a member as up if its last log entry "
+        + "arrived at most this long before the newest entry of any log.",
       valueName: "time"))
   var window: DurationArgument?
 

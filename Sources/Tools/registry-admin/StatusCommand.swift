@@ -104,7 +104,7 @@ struct StatusCommand: ParsableCommand {
     return ToolError(
       .temporary,
       "timed out after \(time): the node "
-        + "\(waitSynced && !report.hasAllOfPeers ? "has not synced with its peers" : "still has writes that are not indexed and signed")",
+        + "\(waitSynced && !report.hasAllOfPeers ? "has not synced with its peers" : "has not finished indexing and signing")",
       hints: waits.isEmpty
         ? ["the node reports nothing that it is waiting for"]
         : waits.map { "the node waits for \(report.nodes.beside($0.aimed(from: report.keys.local).text))" })

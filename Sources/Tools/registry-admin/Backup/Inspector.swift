@@ -22,7 +22,9 @@ final class Inspector {
   }
 
   func judge(_ inspection: StoreInspection) throws {
-    for difference in inspection.schema { Messages.note("corrected in the copy: \(difference)") }
+    for difference in inspection.schema {
+      Messages.note("corrected SQLite's tables or indexes in the copy: \(difference)")
+    }
     guard !inspection.damage.isEmpty else { return }
     try note(inspection.damage, in: inspection.store)
     guard !allowsDamage else {

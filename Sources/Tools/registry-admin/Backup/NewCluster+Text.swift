@@ -17,7 +17,9 @@ extension NewCluster {
       Messages.hint(GrantsCommand.resumingHint)
     }
     if suspended.ruleCount > 0 {
-      Messages.warning("\(counted(suspended.ruleCount, "retention rule is", "retention rules are")) suspended")
+      Messages.warning(
+        "\(counted(suspended.ruleCount, "retention rule is", "retention rules are")) "
+          + "suspended by the restore")
       Messages.hint(RetentionCommand.resumingHint)
     }
     completeness.warnOfFiles(in: "the new cluster", MessageReporter())
@@ -45,8 +47,9 @@ extension NewCluster {
       "if a majority of the old indexers still runs, readers that reach them stay with the old cluster")
     Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
     Messages.hint(
-      "start member.js and reader.js with empty storage, and pass them --system with the "
-        + "key that \(here: "registry-admin key system") prints at that time"
+      "if you run the JavaScript files of `registry-admin schema export`, start member.js "
+        + "and reader.js with empty storage, and pass them --system with the key that "
+        + "\(here: "registry-admin key system") prints at that time"
     )
   }
 }

@@ -136,7 +136,9 @@ extension RestoreCommand {
       Messages.hint(
         "the restored store is a new node, which can only read; the old node's local key was \(options.text(old))")
     case .writer:
-      if let command = restored.admission { Messages.hint("run this on an indexer: `\(command)`") }
+      if let command = restored.admission {
+        Messages.hint("to make the restored node a member, run this on an indexer: `\(command)`")
+      }
     case .newCluster:
       restored.newCluster?.advise(restored.keys, options)
       return

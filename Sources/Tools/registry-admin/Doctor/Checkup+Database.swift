@@ -12,7 +12,7 @@ extension Checkup {
     }
     let version = SQLiteLibrary.version
     guard SQLiteLibrary.losesCommits else {
-      return .ok("sqlite", "SQLite \(version) does not have the bug that loses commits")
+      return .ok("sqlite", "SQLite \(version) has no known bug that loses commits")
     }
     return .warn(
       "sqlite",

@@ -69,7 +69,7 @@ extension Checkup {
     if let name = Self.fileSystem(of: Setup.absolute(directory)), Self.networkFileSystems.contains(name) {
       findings.append(
         .warn(
-          "folder", "\(directory) is on \(name)",
+          "folder", "\(directory) is on a network file system (\(name))",
           hint: "put the store on a local disk: machines cannot share a store, and locks may not work there"))
     }
     return findings.isEmpty ? [.ok("folder", Setup.absolute(directory))] : findings

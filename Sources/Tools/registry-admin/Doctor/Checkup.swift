@@ -90,9 +90,9 @@ struct Checkup {
     try report(.ok("drafts", "\(health.draftCount) drafts (the newest parts of views, not signed yet)"))
     try report(
       health.hasPrimaryKey
-        ? .ok("seed", "the primary key is present and belongs to the store")
+        ? .ok("seed", "the store's secret key (secrets/seed) is present and belongs to the store")
         : .fail(
-          "seed", .localIO, "the primary key is missing: \(directory)/secrets/seed",
+          "seed", .localIO, "the store's secret key is missing: \(directory)/secrets/seed",
           hint: "restore the secrets of this store; its own logs cannot be written without them"))
     return health.problems.isEmpty
   }
@@ -148,7 +148,7 @@ struct Checkup {
               "log", .integrity,
               "the log \(name) is frozen and accepts no more blocks, because "
                 + "two conflicting signatures were seen for it",
-              hint: "\(here: "hc-log verify \(name)") shows more; restore a backup"))
+              hint: "\(here: "hc-log verify \(name)") shows the details; to recover, restore a backup"))
         }
         for file in try store.lostFiles(of: record.key) where file.condition != .damaged {
           guard let problem = file.problem else { continue }

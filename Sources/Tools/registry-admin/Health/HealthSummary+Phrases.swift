@@ -47,7 +47,7 @@ extension HealthSummary {
     case .backup: return "the backups need attention"
     case .compaction: return "compaction keeps failing"
     case .unprotected:
-      return knowsProtections ? "this node lacks a protective option" : "the record of protections is unreadable"
+      return knowsProtections ? "this node lacks a protective option" : "the list of protective options is unreadable"
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
     case .certificate: return "the certificate needs attention"

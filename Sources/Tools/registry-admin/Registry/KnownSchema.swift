@@ -52,7 +52,9 @@ struct KnownSchema {
       incomplete.isEmpty && unerased.isEmpty && isUnfinished
       ? ["a dropped index has not been fully deleted yet"]
       : incomplete.map { "a new index of \($0) does not have all records yet" }
-    return indexes.map { ($0, "to finish the work, run \(here: "registry-admin schema set") with the current schema") }
+    return indexes.map {
+      ($0, "to finish the schema change, run \(here: "registry-admin schema set") with the current schema")
+    }
       + unerased.map(SchemaDropCommand.unerased)
   }
 }
@@ -85,5 +87,6 @@ extension Definition {
     "\(here: "registry-admin fetch-programs") downloads pinned programs from other "
     + "members; copy a program that is not pinned to that path yourself"
   private static let programAdvice =
-    "copy the executable into the store of every member: a node waits at the first operation whose program is missing"
+    "copy the executable into the programs folder of every member's store: a node "
+    + "waits at the first operation whose program is missing"
 }

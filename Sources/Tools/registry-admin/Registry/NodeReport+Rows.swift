@@ -114,7 +114,7 @@ extension NodeReport {
     addStopVerdicts(to: &rows, options)
     if let reach = status.live?.reach { rows.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {
-      rows.add("turned away", "\(count) since the start: too many clients connected through the DHT at once")
+      rows.add("turned away", "\(counted(count, "client")) since the start: too many connected through the DHT at once")
     }
     // The wait for a peer names each of them with its state.
     let waitsForPeer = status.waits.contains { $0.knownReason == .peer }

@@ -35,7 +35,9 @@ extension RecoverQuorumCommand {
         .refused,
         "\(after.needed) of the \(after.indexers.count) remaining indexers would have to vote, but these may be down: "
           + names(after.down),
-        hints: ["start them, or name them as well if they are permanently lost", "--force continues anyway"])
+        hints: [
+          "start those indexers; if they are permanently lost, name them as lost too", "--force continues anyway",
+        ])
     }
   }
 

@@ -65,8 +65,8 @@ extension RecoverQuorumCommand {
           + (replacement.indexers.count > 1 ? "" : "; until then \(decider) is the only indexer"))
     } else {
       Messages.hint(
-        "lost nodes that do not support this recovery operation will stop if they come back; before "
-          + "you remove any of them, run `registry-admin confirm\(try storeOption()) "
+        "some lost nodes may not support this recovery, and such a node stops if it comes back; "
+          + "before you remove any of them, run `registry-admin confirm\(try storeOption()) "
           + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
       )
     }

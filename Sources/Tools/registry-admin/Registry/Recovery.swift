@@ -19,8 +19,9 @@ enum Recovery {
         "start the node and let its peers connect; \(here: "registry-admin status") shows what it is waiting for",
         NodeWait.newAddressAdvice,
         (try? node.isWriter()) == true
-          ? "if the peers are lost for good, \(here: "registry-admin recover-quorum --force") continues "
-            + "without them; if a peer later returns with more blocks of this node's log, the log is frozen"
+          ? "if the peers are lost for good, \(here: "registry-admin recover-quorum --force") "
+            + "continues without them; if a peer later returns with more blocks of this node's "
+            + "log, that log is frozen and accepts no more blocks"
           : NodeWait.recoveryAdvice,
       ])
   }

@@ -17,7 +17,7 @@ extension RotateCommand {
       ToolError(
         .refused, "the new node \(text(plan.new, plan)) is not up, and its vote would be needed immediately",
         hints: [
-          "first start \(text(plan.new, plan)): \(plan.evidence.text(plan.new))",
+          "first start the new node \(text(plan.new, plan)); its state is: \(plan.evidence.text(plan.new))",
           "--force replaces the member anyway; if too few indexers are up, writes are no longer signed",
         ])
     case .stillUp: living(plan)
@@ -36,7 +36,7 @@ extension RotateCommand {
       let settings = CardExchange.Settings.scaled
       let isByVote = nodes.name(plan.lost) == nil
       let wait = isByVote ? settings.voteMilliseconds : settings.silenceMilliseconds
-      hints.append("if it has only just failed, try again in \((wait + 999) / 1000) s")
+      hints.append("if that member has only just failed, try again in \((wait + 999) / 1000) s")
     }
     let age = Age.text(milliseconds: silence)
     return ToolError(

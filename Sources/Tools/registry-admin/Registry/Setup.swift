@@ -120,8 +120,8 @@ struct Setup {
         )
       }
       Messages.hint(
-        "start the node with --peer, so that it learns this from a member; if no member answers, run "
-          + "\(here: "registry-admin privacy public") once the node can write again"
+        "start the node with --peer, so that a member can tell it whether the registry is private; if no "
+          + "member answers, run \(here: "registry-admin privacy public") once the node can write again"
       )
     }
     guard !options.json else { return }
@@ -135,7 +135,7 @@ struct Setup {
     if !node.base.isIndexer, !isPlain, !isInvited, keys.local != keys.base,
       let command = try node.admission(options.text)
     {
-      Messages.hint("run this on an indexer: `\(command)`")
+      Messages.hint("to make this node a member, run this on an indexer: `\(command)`")
     }
   }
 

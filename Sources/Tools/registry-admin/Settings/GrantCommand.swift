@@ -43,7 +43,7 @@ struct GrantCommand: AuditedCommand {
     }
     if ClusterGrant.limits(rights), let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil }) {
       throw ValidationError(
-        "\(wide) allows reading everything, so it contradicts read:PREFIX; give each --right a prefix")
+        "--right \(wide) allows reading everything, so it contradicts read:PREFIX; give each --right a prefix")
     }
     try MakeTokenCommand.check(name: name)
     try Self.refuseCredential(as: name)

@@ -70,8 +70,8 @@ struct RetentionCommand: AuditedCommand {
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {
       Messages.warning(
-        "with --keep-last 1, the previous upload moves to the trash a day after the first commit of a "
-          + "large upload, even if the rest of that upload fails; --keep-last 2 avoids this")
+        "with --keep-last 1, a large upload that fails after its first commit still moves the "
+          + "previous upload to the trash a day later; --keep-last 2 avoids this")
     }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {

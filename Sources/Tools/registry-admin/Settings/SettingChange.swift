@@ -141,7 +141,8 @@ struct SettingChange: ParsableArguments {
           (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
         }
         Messages.warning(
-          "stop these nodes, which no longer have access to the private cluster and so still accept its old grants: "
+          "stop these nodes, because they can no longer receive changes from the "
+            + "private cluster, and still accept its old grants: "
             + list.sorted().joined(separator: ", "))
       }
       return Unconfirmed(

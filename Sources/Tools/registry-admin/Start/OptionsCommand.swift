@@ -44,7 +44,7 @@ struct OptionsCommand: ParsableCommand {
     if let name = forgotten.first(where: { Protection(rawValue: $0) == nil }) {
       let names = Protection.allCases.map { $0.rawValue.dropFirst(2) }.joined(separator: ", ")
       throw ToolError(
-        .usage, "\(name) is not one of the protective options whose absence a node reports",
+        .usage, "cannot forget \(name), because a node never warns when that option is missing",
         hint: "--forget accepts one of \(names)")
     }
     let given = try OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? []))
@@ -53,7 +53,8 @@ struct OptionsCommand: ParsableCommand {
     for name in forgotten {
       Messages.note(
         expected.has(name)
-          ? "forgot \(expected[name].text)" : "nothing to forget: the node is not expected to run with \(name)")
+          ? "the node is no longer expected to run with \(expected[name].text)"
+          : "nothing to forget: the node is not expected to run with \(name)")
     }
     try show(record)
   }
@@ -61,7 +62,7 @@ struct OptionsCommand: ParsableCommand {
   private func save(_ given: OptionList, in record: NodeRecord) throws {
     if let option = given.options.first(where: \.actsOnStore) {
       throw ToolError(
-        .usage, "\(option.name) applies only when the store is set up, and cannot be saved",
+        .usage, "\(option.name) is an option for setting up the store, and cannot be saved",
         hint: "pass that option to \(here: "registry-admin init")"
       )
     }

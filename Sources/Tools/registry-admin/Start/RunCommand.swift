@@ -95,7 +95,7 @@ struct RunCommand: ParsableCommand {
     guard let saved = try SavedOptions.read(record, hasDatabase: location.hasDatabase()) else {
       throw ToolError(
         .usage, "no options are saved in \(record.directory)",
-        hints: ["\(here: "registry-admin options --listen ADDRESS") saves a first option"]
+        hints: ["save at least an address, for example with \(here: "registry-admin options --listen ADDRESS")"]
           + SavedOptions.hintsForCopy(record))
     }
     for name in dropped where !saved.has(name) { Messages.warning("\(name) is not a saved option") }

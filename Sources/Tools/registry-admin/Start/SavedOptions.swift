@@ -30,7 +30,10 @@ struct SavedOptions {
   static func read(_ record: NodeRecord, hasDatabase: Bool) throws(ToolError) -> OptionList? {
     let saved = try record.saved()?.filter { !hasDatabase || !$0.actsOnStore }
     if let name = saved?.names.first(where: reserved.contains) {
-      throw ToolError(.usage, "\(record.savedPath): \(name) cannot be saved")
+      throw ToolError(
+        .usage,
+        "the file \(record.savedPath) contains the option \(name), which "
+          + "cannot be saved; remove that option from the file")
     }
     return saved
   }

@@ -51,7 +51,7 @@ struct StartCommand: ParsableCommand {
       try node.requireRunning()
       hasWaited = true
       if !hasWarned, let wait = waits(command.location, directory, onlyForPrograms: true).first {
-        Messages.warning("the node " + wait)
+        Messages.warning(wait)
         hasWarned = true
       }
       guard patience.wait() else { throw node.timeout("joined within \(time)", waits(command.location, directory)) }
@@ -97,7 +97,7 @@ struct StartCommand: ParsableCommand {
 
     // The node must not depend on the working directory, or keep its disk from being unmounted.
     if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
-    guard chdir("/") == 0 else { throw ToolError.system("cannot change to /", errno) }
+    guard chdir("/") == 0 else { throw ToolError.system("cannot change the working directory to /", errno) }
     let runWords = ["--store", directory] + saved.all.words
     let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
     let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
@@ -148,10 +148,11 @@ struct StartCommand: ParsableCommand {
     // The usual advice, add-writer, is not for an invited node.
     return (onlyForPrograms ? programWaits : report.status.waits).map { wait in
       guard wait.knownReason == .membership else {
-        return "waits for " + report.nodes.beside(wait.aimed(from: report.keys.local).text)
+        return "the node waits for " + report.nodes.beside(wait.aimed(from: report.keys.local).text)
       }
       let isCutOff = wait.text.firstRange(of: NodeWait.newClusterAdvice) != nil
-      return "waits for a majority of the indexers to add it" + (isCutOff ? "; " + NodeWait.newClusterAdvice : "")
+      return "the node waits for a majority of the indexers to add it"
+        + (isCutOff ? "; " + NodeWait.newClusterAdvice : "")
     }
   }
 
