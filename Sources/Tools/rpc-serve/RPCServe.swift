@@ -92,7 +92,8 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("json"), help: "Write messages as JSON, one object per line.")
   var json = false
 
-  @Flag(name: .customLong("calls-only"), help: "Run only the calls stage of a node, which answers callers and HTTP.")
+  @Flag(
+    name: .customLong("calls-only"), help: "Run only the calls stage of a node, which answers calls and HTTP requests.")
   var callsOnly = false
 
   @Flag(name: .customLong("check"), help: "Only check the options, without changing the store or opening a socket.")
@@ -273,8 +274,8 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; "
-    + "start a new node on a local address first, and then make the grant"
+    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; if this "
+    + "node is new, start it on a local address before you make the grant"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {

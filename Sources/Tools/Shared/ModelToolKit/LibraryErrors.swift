@@ -68,8 +68,8 @@ extension Publication.Failure: ToolErrorConvertible {
 extension ModelFailure: ToolErrorConvertible {
   package var toolError: ToolError {
     func listing(_ name: String) -> String {
-      "\(here: "hc-drive versions \(SafeText.word(name))") lists the "
-        + "versions; give at least five digits of a version's id"
+      "\(here: "hc-drive versions \(SafeText.word(name))") lists the versions; to "
+        + "name a version by its id, give at least five digits"
     }
     return switch self {
     case .nodeNotRunning:
@@ -80,7 +80,8 @@ extension ModelFailure: ToolErrorConvertible {
     case .otherView(let found, let place):
       ToolError(
         .integrity, "\(place) serves the view \(KeyIdentifier.encode(found)), which is not the view given with --view",
-        hint: "the node may belong to another registry; `registry-admin key base` on a node prints the key for --base")
+        hint: "the node may belong to another registry; to name the registry, pass --base "
+          + "with the key that `registry-admin key base` prints on a node")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
     case .inTrash(let address):

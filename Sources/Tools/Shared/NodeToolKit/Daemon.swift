@@ -69,7 +69,8 @@ package struct Daemon {
     guard unfinished > 0 else { return }
     throw ToolError(
       .temporary,
-      "\(counted(unfinished, "call was", "calls were")) not finished within \(configuration.drainMilliseconds) ms",
+      "at shutdown, \(counted(unfinished, "call was", "calls were")) not "
+        + "finished within \(configuration.drainMilliseconds) ms",
       hint: "raise --timeout to give open calls more time at shutdown")
   }
 }

@@ -45,7 +45,7 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("share"),
     help: ArgumentHelp(
-      "Also serve this log to peers that know its key; repeatable; all means every log.", valueName: "log"))
+      "Also serve this log to peers that know its key; repeatable. The word all shares every log.", valueName: "log"))
   var shared: [LogReference] = []
 
   @Flag(

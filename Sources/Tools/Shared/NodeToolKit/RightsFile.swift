@@ -90,9 +90,9 @@ struct RightsFile: RightsSource {
     var reading = Reading()
     let text = String(decoding: try reader.next() ?? [], as: UTF8.self)
     let hint =
-      "a line has the form \"write \(hasKeys ? "KEY-OR-" : "")TOKEN "
+      "a valid line looks like \"write \(hasKeys ? "KEY-OR-" : "")TOKEN "
       + "NAME\"; `registry-admin make-token FILE NAME` adds "
-      + (hasKeys ? "a token, and `rpc-call --make-identity FILE` makes a key" : "one")
+      + (hasKeys ? "a token, and `rpc-call --make-identity FILE` makes a key" : "such a line")
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { if let line = try RightsLine(line, hasKeys: hasKeys) { reading.lines.append(line) } } catch {
         reading.doubtful.formUnion(line.split(whereSeparator: \.isWhitespace).map(String.init))

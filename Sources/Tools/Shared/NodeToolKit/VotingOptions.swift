@@ -15,7 +15,8 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("ack-threshold"),
     help: ArgumentHelp(
-      "Vote sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
+      "Vote before --ack-interval has passed, once at least this many updates "
+        + "per indexer have arrived; 0 turns early votes off.", valueName: "n"))
   package var threshold = 4
 
   @Option(

@@ -17,10 +17,12 @@ extension RegistryNodeError: ToolErrorConvertible {
     case .notInitialized:
       ToolError(
         .negative, "the store holds no registry",
-        hint: "\(here: "registry-admin init") creates one; with --base KEY it joins an existing one")
+        hint: "\(here: "registry-admin init") creates a new registry; add --base KEY to join an existing registry")
     case .membersUnknown(let block, let length):
       ToolError(
-        .temporary, "block \(block) of \(length) of the system log, which lists the members, is not in this store yet",
+        .temporary,
+        "block \(block) of the system log, which lists the members, is not in "
+          + "this store yet (the log's length is \(length))",
         hint: "a running node fetches the block from its peers; "
           + "\(here: "registry-admin status") shows what the node is waiting for")
     case .alreadyRunning(_, let processID):

@@ -41,8 +41,8 @@ package struct ReplicationGoal {
     }
     if remote.newestFork > log.fork, length > 0 {
       return
-        "a peer announced \(counted(remote.newestForkLength, "block")) after the log's "
-        + "truncation number \(remote.newestFork), but sent no proof"
+        "a peer announced that the log was truncated (fork \(remote.newestFork)) and now has "
+        + "\(counted(remote.newestForkLength, "block")), but sent no proof"
     }
     if length == 0 && isExplicit && !log.isWritable && remote.newestFork == 0 && !remote.isKnown {
       return "no peer has or shares the log"

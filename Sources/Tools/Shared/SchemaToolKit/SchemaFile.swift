@@ -50,8 +50,8 @@ package struct SchemaFile {
     }
     if told == nil, let list = (lists.fields + lists.others).first {
       Messages.warning(
-        "\(path): assuming that the list of bool \(list) is encoded as in "
-          + "hyperschema 1.22; later releases encode it differently")
+        "\(path): assuming that \(list), a list of bool, is encoded as in "
+          + "hyperschema 1.22; later releases encode such lists differently")
       Messages.hint("name the release with --hyperschema, or put the generated index.js beside schema.json")
     } else if dialect.packsBoolFields, !hasBits, !hasBytes, let list = lists.others.first {
       Messages.warning(

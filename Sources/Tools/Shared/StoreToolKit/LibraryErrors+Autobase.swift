@@ -8,9 +8,10 @@ extension UnreadableBase: ToolErrorConvertible {
     return isDecrypted
       ? ToolError(
         .incompatible, "the encryption key does not decrypt the base \(base)",
-        hint: "the key belongs to another base, or this base is not encrypted")
+        hint: "the encryption key belongs to another base, or this base is not encrypted")
       : ToolError(
-        .incompatible, "the base \(base) is encrypted, or its key does not belong to an Autobase",
+        .incompatible,
+        "cannot read the base \(base): either it is encrypted, or this key is not the key of an Autobase",
         hint: "pass --encryption-key FILE, where FILE contains the base's encryption key")
   }
 }
@@ -21,7 +22,8 @@ extension AutobaseError: ToolErrorConvertible {
     case .notWritable:
       ToolError(
         .refused, "this node is not a writer of the base",
-        hint: "to add this node, run `registry-admin add-writer KEY` at an indexer, with the local key of this node")
+        hint: "to add this node, run `registry-admin add-writer KEY` at an indexer, where "
+          + "KEY is this node's local key (the key of its own log)")
     case .lastIndexer: ToolError(.refused, "the last indexer cannot be removed", hint: "add another indexer first")
     case .upgradeRequired:
       ToolError(.incompatible, Self.inLowerCase("\(self)"), hint: "upgrade hypertools")

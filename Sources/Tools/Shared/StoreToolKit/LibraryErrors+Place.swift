@@ -25,14 +25,16 @@ extension UnsafeWriteError: ToolErrorConvertible {
         ])
     case .linkedDatabase(let path, let other):
       ToolError(
-        .refused, "\(path) and \(other) are links to the same database file, and using both would destroy the database",
-        hint: "remove one of the links, which leaves the other intact; to copy a "
-          + "store, use \(here: "registry-admin backup")")
+        .refused,
+        "the stores \(path) and \(other) share one database file through a "
+          + "link, and using both would destroy the database",
+        hint: "remove one of the two stores, which leaves the other intact; to copy "
+          + "a store, use \(here: "registry-admin backup")")
     case .lostLog(let path, let name, let key):
       ToolError(
         .refused,
-        "the log \(name) may already exist at peers: the secrets of \(path) are older than "
-          + "its database, so an earlier database may have written the log",
+        "the log \(name) may already have been written in a lost database, because the "
+          + "store's primary key is older than the database of \(path)",
         hints: [
           "restore a backup to a new folder; starting the log again would "
             + "fork it permanently if peers have its old blocks",

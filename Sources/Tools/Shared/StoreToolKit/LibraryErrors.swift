@@ -50,7 +50,7 @@ extension SessionError: ToolErrorConvertible {
     case .notWritable, .notTruncatable:
       ToolError(
         .refused, "the log cannot be written here: its key pair is not in this store",
-        hint: "write to it in the store that created it")
+        hint: "write to the log in the store that created it")
     case .frozen:
       ToolError(.integrity, "the log is frozen, because its writer signed two conflicting histories")
     case .blockTooLarge(let size):
@@ -80,8 +80,8 @@ extension LogError: ToolErrorConvertible {
     case .blockNotAvailable(let index, _) where DamagedBlock.last?.index == index:
       ToolError(
         .integrity, "block \(index) is damaged: it does not match its hash",
-        hint: "the store's node fetches the block again; if the store has no node, run "
-          + "\(here: "hc-log clear --damaged") so that peers can send the block again")
+        hint: "if a node runs on this store, it fetches the block again; otherwise run "
+          + "\(here: "hc-log clear --damaged"), so that peers can send the block again")
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")

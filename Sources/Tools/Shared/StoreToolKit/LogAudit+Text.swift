@@ -7,7 +7,7 @@ extension LogAudit {
   /// - Parameter name: the name or key of the log.
   public func subject(in name: String) -> String {
     let owner = draft.map { "the draft \(SafeText.message($0)) of \(name)" } ?? name
-    return firstBadBlock.map { "block \($0) of \(owner)" } ?? "the head of \(owner)"
+    return firstBadBlock.map { "block \($0) of \(owner)" } ?? "the head (length and signature) of \(owner)"
   }
 
   /// The error for a damaged log; nil when it is sound.

@@ -66,7 +66,8 @@ package struct StartReader {
 
   private static let broken = ToolError(
     .integrity, "the signed state with which the stream begins is incomplete",
-    hint: "check whether a filter in the pipe dropped records, or the source store was compacted while it was read")
+    hint: "check whether a filter in the pipe dropped records, or whether the "
+      + "source store was compacted while it was read")
 
   private var open: (system: Received, view: Received, first: UInt64?)?
 
@@ -109,5 +110,5 @@ extension ToolError {
     "the early log entries are not in this store, and the signed state "
       + "that replaces them has not been fetched completely",
     hint: "a running node fetches the signed state from its peers; "
-      + "\(here: "registry-admin status --wait-synced") waits until it has")
+      + "\(here: "registry-admin status --wait-synced") waits for the node to finish")
 }

@@ -29,7 +29,7 @@ public struct UnreadMessage: ToolErrorConvertible {
     if isDecrypted {
       return ToolError(
         .incompatible, "\(block) is not an Autobase message after decryption with this key",
-        hint: "the key belongs to another base, or this base is not encrypted")
+        hint: "the encryption key belongs to another base, or this base is not encrypted")
     }
     if isText {
       return ToolError(
@@ -44,13 +44,13 @@ public struct UnreadMessage: ToolErrorConvertible {
         seq > 0 ? "" : "; if the base is encrypted, \(here: "ab-linearize order --encryption-key FILE") reads it"
       return ToolError(
         .incompatible,
-        "\(block) is an Autobase message of version \(version), but hypertools "
-          + "reads only versions up to \(OplogMessage.currentVersion)",
+        "\(block) is an Autobase message of format version \(version), but this version of "
+          + "hypertools reads only versions up to \(OplogMessage.currentVersion)",
         hint: "a newer version of hypertools may read it" + encrypted)
     case .some:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: the base seems to be encrypted",
-        hint: "`ab-linearize` reads it with --encryption-key FILE, which holds the base's encryption key")
+        hint: "pass --encryption-key FILE to `ab-linearize`, where FILE contains the base's encryption key")
     case nil:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: \(error)",

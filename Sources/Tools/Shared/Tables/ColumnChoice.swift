@@ -94,8 +94,8 @@ struct ColumnChoice {
     let (samples, count) = column.texts
     if column.kinds.isEmpty, let word = column.given.missing.first(where: column.missing.words.contains) {
       warning =
-        "the column has no values, so it is read as text, and \(word) is kept "
-        + "as text; \(option("1,234.5")) reads it as numbers"
+        "the column contains only missing values, so it is read as text, and \(word) is "
+        + "kept as text; \(option("1,234.5")) reads the column as numbers"
     }
     guard let cell = samples.first ?? column.firstOther,
       column.kinds.count > 1 || column.choice != nil
@@ -140,7 +140,7 @@ struct ColumnChoice {
     let namesVersion = name.hasSuffix("Version") || name.lowercased().split { !$0.isLetter }.last == "version"
     if survey.versions != nil || namesVersion && !survey.isSpecial {
       reason =
-        survey.versions.map { "\($0.0) and \($0.1) may be version numbers" } ?? "versions like 3.1 and 3.10 differ"
+        survey.versions.map { "\($0.0) and \($0.1) may be version numbers" } ?? "its name suggests version numbers"
       warning = "the column is read as text, since \(reason ?? ""); \(option(form)) reads it as numbers"
       return false
     }

@@ -7,7 +7,9 @@ extension RequestField {
     guard case .number(let isWhole) = self.cell else { return nil }
     let digits = cell.utf8.drop { !$0.isDigit && $0 != UInt8(ascii: ".") && $0 != UInt8(ascii: ",") }
     let hasZeros = digits.first == UInt8(ascii: "0") && digits.dropFirst().first?.isDigit == true
-    var advice: String { "add the table with \(SurveyOptions.typed("spelling", name + "=text")) to keep them" }
+    var advice: String {
+      "pass \(SurveyOptions.typed("spelling", name + "=text")) when you add the table, to keep them"
+    }
     func sameKey(_ text: String, _ number: Int) -> String {
       "is a number, so keys like \(text) and \(number) refer to the same record; \(advice) apart"
     }

@@ -19,7 +19,8 @@ package struct SurveyOptions: ParsableArguments {
       form = sign.map { String(text[$0...].dropFirst()) } ?? text
       guard number != nil || date != nil || form == "text" && column != nil else {
         throw ValidationError(
-          "expected FORM or COLUMN=FORM, where FORM is 1,234.5 or 1.234,5 or M/D/Y or D/M/Y or Y/M/D; or COLUMN=text")
+          "expected COLUMN=text, COLUMN=FORM or only FORM, where FORM is "
+            + "1,234.5 or 1.234,5 or M/D/Y or D/M/Y or Y/M/D")
       }
     }
   }
@@ -51,7 +52,8 @@ package struct SurveyOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "How to read a column: text, 1,234.5, 1.234,5, M/D/Y, D/M/Y or Y/M/D; repeatable.", valueName: "column=form"),
+      "How to read a column: as text, as numbers like 1,234.5 or 1.234,5, or as "
+        + "dates in the order M/D/Y, D/M/Y or Y/M/D; repeatable.", valueName: "column=form"),
     transform: { try Choice($0) })
   var spelling: [Choice] = []
 

@@ -121,7 +121,7 @@ final class TableReader {
       }
       if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
         if takesEmptyRows, !first.isBlank || columns.count == 1 {
-          skipped = ["an empty row before this row was skipped, as all rows without values are"]
+          skipped = ["an empty row before this row was skipped; rows without any value are always skipped"]
         }
         continue
       }

@@ -113,7 +113,9 @@ package struct TableSurvey {
     for choice in options.spelling {
       guard let name = choice.column, case let column = try column(name), !column.followsUser else { continue }
       throw ToolError(
-        .usage, "\(source): \(name) cannot be read as \(choice.form)" + (column.reason.map { ", since \($0)" } ?? ""),
+        .usage,
+        "\(source): the column \(name) cannot be read as \(choice.form)"
+          + (column.reason.map { ", since \($0)" } ?? ""),
         hint: header == nil
           ? "--spelling applies only to tables such as CSV, not to JSON"
           : "if such a cell means no value, pass its text to --missing")
@@ -122,7 +124,7 @@ package struct TableSurvey {
       guard case let column = try column(given.column), column.type != column.givenType else { continue }
       throw ToolError(
         .usage,
-        "\(source): \(column.name) cannot have the type \(given.name), since "
+        "\(source): the column \(column.name) cannot have the type \(given.name), since "
           + (column.reason
             ?? (column.kind == .int && given.name == "uint"
               ? "it has a negative number" : "it is read as \(column.type)")),

@@ -10,7 +10,8 @@ package struct BaseOptions: ParsableArguments {
   @Option(
     name: .customLong("system"),
     help: ArgumentHelp(
-      "With --base: verify the data from this system key, instead of from the node that created the database.",
+      "With --base: trust this system key as the starting point for verifying "
+        + "data, instead of the node that created the database.",
       valueName: "key"))
   package var system: KeyArgument?
 

@@ -15,7 +15,7 @@ extension ToolError {
       if case .tcp(_, let port) = address, port != 0 { hints = ["use port 0 to let the system choose a free port"] }
     case .secureStream(.unexpectedRemoteKey):
       self.init(
-        .integrity, "a peer with a different key answered: \(error)",
+        .integrity, "the wrong peer answered: \(error)",
         hint: "use the KEY@HOST:PORT that the peer prints when it starts listening")
     case .notAdmitted, .closedByPeer:
       self.init(

@@ -69,7 +69,9 @@ extension ReadFailure: ToolErrorConvertible {
     case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
     case .late(let block, let time):
       ToolError(
-        .temporary, "\(block.map { "block \($0)" } ?? "the head of the view") did not arrive within \(time) ms",
+        .temporary,
+        "\(block.map { "block \($0)" } ?? "the head of the view (its length and signature)") "
+          + "did not arrive within \(time) ms",
         hints: block == nil
           ? []
           : ["the peers may be slow, or may have deleted the block in a compaction; try again, or ask another node"])
@@ -107,14 +109,14 @@ extension ProofFile.Failure: ToolErrorConvertible {
 
 extension BaseView.Unclear: ToolErrorConvertible {
   package var toolError: ToolError {
-    let list = views.map { "\($0.name ?? "one of unknown name") (\(KeyIdentifier.encode($0.checkout.key)))" }
+    let list = views.map { "\($0.name ?? "a view of unknown name") (\(KeyIdentifier.encode($0.checkout.key)))" }
     let problem =
       wanted.map { "the base has no view called \($0), or that view is empty" }
       ?? (views.count == 1 ? "the view's name is needed to decrypt the view" : "the base has several views")
     return ToolError(
       .usage, problem,
       hints: [
-        "there \(views.count == 1 ? "is" : "are") " + list.joined(separator: ", "),
+        "the \(views.count == 1 ? "only view is" : "views are") " + list.joined(separator: ", "),
         "choose a view with --view-name NAME, using the name that the "
           + "application passes to store.get in its open function"
           + (isEncrypted ? "" : "; or pass --view KEY instead of --base"),

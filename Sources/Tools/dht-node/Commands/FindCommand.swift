@@ -7,7 +7,7 @@ struct FindCommand: ParsableCommand {
 
   @OptionGroup var search: SearchOptions
 
-  @Argument(help: "A server key, or a topic.")
+  @Argument(help: "A server key, or a topic under which peers announce themselves.")
   var key: KeyArgument
 
   func run() throws { try search.run(PeerSearch(server: key.key, topic: key.key)) }

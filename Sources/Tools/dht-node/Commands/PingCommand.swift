@@ -7,7 +7,7 @@ import TransportToolKit
 
 struct PingCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ping", abstract: "Show a DHT node's response time, its id, and this machine's address as it sees it.")
+    commandName: "ping", abstract: "Check that a DHT node answers, and show its response time.")
 
   @OptionGroup var patience: PatienceOptions
 

@@ -28,7 +28,7 @@ struct NodePlace {
     (host, self.port) = (named?.host ?? listening.host, address?.port)
     guard host.bits != 0 else {
       throw ToolError(
-        .usage, "other DHT nodes need a single address at which to reach this one",
+        .usage, "other DHT nodes cannot reach this DHT node at 0.0.0.0: they need one specific address",
         hint: "pass --address HOST with the address at which other machines reach this DHT node")
     }
   }

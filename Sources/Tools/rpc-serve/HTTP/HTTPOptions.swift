@@ -76,7 +76,7 @@ struct HTTPOptions: ParsableArguments {
   @Option(
     name: .customLong("http-mode"),
     help: ArgumentHelp(
-      "The file mode of the Unix socket of --http (default: 600, with a group 660).", valueName: "mode"))
+      "The file mode of the Unix socket of --http (default: 600, or 660 with --http-group).", valueName: "mode"))
   var mode: SocketPermissions.Mode?
 
   func validate() throws {

@@ -26,23 +26,23 @@ extension ApplyProtocolError: CustomStringConvertible {
   /// A text that follows "the apply program broke the protocol: ".
   public var description: String {
     switch self {
-    case .notAnObject(let reason): "not a JSON object: \(reason)"
-    case .type(let found?, let expected): "a line of type \"\(found)\" instead of \(expected)"
-    case .type(nil, let expected): "a line without a type instead of \(expected)"
+    case .notAnObject(let reason): "a line is not a JSON object: \(reason)"
+    case .type(let found?, let expected): "expected \(expected), but got a line of type \"\(found)\""
+    case .type(nil, let expected): "expected \(expected), but got a line without a type"
     case .member(let name, let expected): "the field \(name) must be \(expected)"
     case .version(let version): "it speaks version \(version) of the protocol, not \(ApplyLimits.version)"
-    case .unasked: "an unexpected line"
+    case .unasked: "it wrote a line that it was not asked for"
     case .tooLong(let limit): "a line is longer than the limit of \(limit) bytes"
     case .wrongBatch(let id, let expected): "expected an answer to batch \(expected), but got an answer to batch \(id)"
     case .resultCount(let count, let expected):
       "the answer has \(counted(count, "result")) for \(counted(expected, "log entry", "log entries"))"
     case .unknownView(let name): "the view \"\(name)\" was not declared at the start"
-    case .callInClassicView: "it made a host call, but classic views do not support host calls"
+    case .callInClassicView: "it made a host call, such as add-writer, but classic views do not support host calls"
     case .otherViews(let program, let commandLine):
       "it declares the views \(program.joined(separator: ", ")), but the "
         + "command line names \(commandLine.joined(separator: ", "))"
     case .blockTooLarge(let size): "a block of \(size) bytes exceeds the limit of \(ApplyLimits.blockByteCount) bytes"
-    case .tooManyQuestions: "more than \(ApplyLimits.getCount) requests for blocks in one batch"
+    case .tooManyQuestions: "it made more than \(ApplyLimits.getCount) requests for blocks in one batch"
     }
   }
 }

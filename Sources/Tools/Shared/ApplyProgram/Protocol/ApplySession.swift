@@ -49,7 +49,7 @@ public struct ApplySession: Sendable {
   public var wait: String? {
     switch state {
     case .start, .idle: nil
-    case .greeting: "its hello"
+    case .greeting: "its hello line"
     case .asked(let id, _, _): "its answer to batch \(id)"
     }
   }

@@ -35,7 +35,7 @@ extension NodeRecord {
   package func warningOfUnusedOptions(forRunWith given: OptionList) -> String? {
     let saved: OptionList?
     do { saved = try self.saved() } catch {
-      return "this run ignores the store's saved options, which also cannot be read: \(error.message)"
+      return "the store has saved options that cannot be read, and this run does not use them: \(error.message)"
     }
     let present = given.absolute
     guard saved?.names.contains(where: { saved?[$0] != present[$0] }) == true else { return nil }

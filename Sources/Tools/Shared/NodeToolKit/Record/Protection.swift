@@ -19,8 +19,8 @@ package enum Protection: String, CaseIterable {
   /// What follows when a node runs without the option.
   var consequence: String {
     switch self {
-    case .writers: "those caller keys have lost their permission to write"
-    case .administrators: "those caller keys have lost their admin permission"
+    case .writers: "the write permission that this option gave no longer applies"
+    case .administrators: "the admin permission that this option gave no longer applies"
     case .rights: "the permissions in that file no longer apply"
     case .tokens: "the tokens in that file are no longer required of HTTP clients"
     case .tokenForReading: "HTTP clients may now be able to read without a token"

@@ -14,7 +14,9 @@ extension ToolCommand {
       var command = try parse(self is any ToolHelp.Type ? ProcessArguments.rest : arguments)
       do {
         if let flaw = TimeScale.flaw {
-          throw ToolError(.usage, flaw, hint: "0.5 halves the long timers, and 2 doubles them")
+          throw ToolError(
+            .usage, flaw, hint: "the variable scales the long timers of hypertools: 0.5 halves them, and 2 doubles them"
+          )
         }
         try OutputGuard.checkStandardOutput()
         try command.run()

@@ -9,8 +9,8 @@ extension DurationArgument {
     }
     guard text.last == "m" else { return age }
     throw ValidationError(
-      "the unit m is ambiguous: write \(age.milliseconds * 30 / 60_000)d "
-        + "for months, or \(text)in for minutes; \(units)")
+      "the unit m is ambiguous: write \(age.milliseconds * 30 / 60_000)d if you "
+        + "mean months, or \(text)in if you mean minutes; \(units)")
   }
 
   /// The warning for an option that takes an age, and that accepts the words which ``age(_:)`` refuses.
@@ -19,8 +19,8 @@ extension DurationArgument {
   package func doubt(asAgeOf option: String) -> String? {
     guard let argument, milliseconds > 0 else { return nil }
     if argument.last == "m" {
-      return "\(option) \(argument) means minutes, not months: write \(argument)in for "
-        + "minutes, or \(milliseconds * 30 / 60_000)d for months"
+      return "\(option) \(argument) means minutes, not months: write \(argument)in if you mean "
+        + "minutes, or \(milliseconds * 30 / 60_000)d if you mean months"
     }
     guard argument.last?.isLetter == false else { return nil }
     return "\(option) \(argument) has no unit, so it means seconds: write \(argument)s, or \(argument)d for days"

@@ -91,7 +91,8 @@ public struct Settings: Sendable {
     let text = settings.value(.cache) ?? Name.cache.standard ?? ""
     guard let size = SizeArgument(argument: text), size.bytes >= 1 << 20 else {
       throw ToolError(
-        .usage, "\(settings.place(of: .cache)): not a size of at least 1M: \(text)", hint: "for example: 256M")
+        .usage, "\(settings.place(of: .cache)): the cache must be a size of at least 1M, not \(text)",
+        hint: "for example: 256M")
     }
     return Int(size.bytes)
   }
