@@ -56,7 +56,8 @@ final class DrivePeers {
       guard named.isEmpty, found.isEmpty else { return }
       failure = ToolError(
         .temporary, "no peer announces the drive \(text) in the DHT",
-        hint: "`hc-drive serve --dht NODES` announces drives; --peer KEY@ADDRESS names a peer")
+        hint: "run `hc-drive serve --dht NODES` on a machine that has the drive, "
+          + "or pass --peer KEY@ADDRESS to specify a peer")
     } catch let error as ToolError {
       if named.isEmpty { failure = error } else { Messages.warning(error.message) }
     }

@@ -27,9 +27,10 @@ extension Drive {
     } else if !lost.isEmpty {
       Messages.hint(
         isOwn
-          ? "\(here: "hc-drive import --in-place FOLDER DRIVE") finds files that were moved or touched"
-          : "\(here: "hc-drive get --in-place DRIVE -o FOLDER") finds files that were moved or touched; with --peer, it fetches "
-            + "the others")
+          ? "if the files were only moved or touched, "
+            + "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the store use them again"
+          : "if the files were only moved or touched, \(here: "hc-drive get --in-place DRIVE -o FOLDER") "
+            + "makes the store use them again; add --peer to fetch the remaining files")
     }
   }
 }

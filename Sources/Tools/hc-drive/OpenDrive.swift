@@ -152,8 +152,8 @@ struct OpenDrive {
     if let fork = reference.fork, fork != drive.log.fork {
       throw ToolError(
         .negative,
-        "the link is for fork \(fork) of the drive, but the drive is at fork "
-          + "\(drive.log.fork) here; each truncation of a drive starts a new fork")
+        "the pear:// link is for fork \(fork) of the drive, but this store has fork "
+          + "\(drive.log.fork); each truncation of a drive starts a new fork")
     }
     guard let version = version ?? reference.version else { return drive }
     guard version <= drive.version else {
@@ -161,7 +161,7 @@ struct OpenDrive {
     }
     guard try drive.isVersion(version) else { throw DriveError.notAVersion(version) }
     if let hash = reference.treeHash, try drive.log.treeHash(at: version) != hash {
-      throw ToolError(.integrity, "version \(version) of the drive does not match the hash in the link")
+      throw ToolError(.integrity, "version \(version) of the drive does not match the hash in the pear:// link")
     }
     return try drive.checkout(version)
   }

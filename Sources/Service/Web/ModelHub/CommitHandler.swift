@@ -80,7 +80,9 @@ struct CommitHandler {
       }
       if try registry.notes.ref(found, ModelOperation.main) != nil { throw Exists(name: found) }
       guard try registry.entries.get(name) != nil, try registry.notes.refs(of: name).isEmpty else { return }
-      throw HubError.bad("an upload would replace the drive of the entry \(name); \(SignedRegistry.pinning(name))")
+      throw HubError.bad(
+        "the entry \(name) has a drive but no versions, and an upload would "
+          + "replace that drive; \(SignedRegistry.pinning(name))")
     }
     do {
       // Clients call create before each upload, so an existing model must get 409 even if its name is now reserved.

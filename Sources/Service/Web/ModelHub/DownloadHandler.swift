@@ -145,7 +145,7 @@ struct DownloadHandler {
     }
     guard let (file, listing) = try readerPool.read(name, "", { try readerPool.find([hash], in: name, $0)[hash] })
     else {
-      throw HubError(404, "no version of \(name) has this file")
+      throw HubError(404, "no version of \(name) has a file with the requested hash")
     }
     try send(find(file.path, in: .own(listing)), fields)
   }

@@ -137,7 +137,9 @@ package final class Hub: Sendable {
     if request.head.method == "OPTIONS" {
       guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
         throw HubError(
-          403, "cross-origin requests may only read, and only from the origins given to `rpc-serve --http-origin`")
+          403,
+          "cross-origin requests to the hub may only read, and must come from "
+            + "an origin given to `rpc-serve --http-origin`")
       }
       return request.transfer.answer(HTTPResponse(.noContent))
     }

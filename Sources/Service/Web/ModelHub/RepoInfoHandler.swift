@@ -209,7 +209,8 @@ struct RepoInfoHandler {
     guard
       let before = try version.parent.map({ id in try readerPool.now { try $0.notes.version(name, id)?.files } }) ?? []
     else {
-      throw HubError.noFile("parent any more", in: nil)
+      throw HubError(
+        404, "cannot list the changes, because the parent of this version was deleted", code: "EntryNotFound")
     }
     func sizes(_ files: [ModelVersion.File]) -> [ExactText: JSON] {
       Dictionary(files.map { (ExactText($0.path), .count($0.byteCount)) }) { first, _ in first }

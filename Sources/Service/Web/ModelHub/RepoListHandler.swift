@@ -27,7 +27,8 @@ struct RepoListHandler {
   func information(_ name: String, _ revision: Revision) throws {
     let (members, isWhole) = try summaries.whole(name, revision, mayFetch: true)
     if !isWhole {
-      request.warn("this node cannot read the model card of \(HubName.id(of: name)), so its task and tags are missing")
+      request.warn(
+        "\(HubName.id(of: name)) is shown without its task and tags, because this node cannot read its model card")
     }
     var answer = try completed(members, files: revision.list)
     if case .mirrored(let commit) = revision, let paths = commit.listDownload?.information.paths,
@@ -108,7 +109,8 @@ struct RepoListHandler {
       request.all("filter") + ["pipeline_tag", "library"].flatMap { kind in request.all(kind).map { "\(kind):\($0)" } })
     let key = request["sort"].map { ["last_modified": "lastModified", "created_at": "createdAt"][$0] ?? $0 }
     guard [nil, "lastModified", "createdAt"].contains(key) else {
-      throw HubError.unsupported("sort=\(key ?? ""), only lastModified and createdAt")
+      throw HubError.bad(
+        "this server does not support sort=\((key ?? "").prefix(40)); sort by lastModified or createdAt")
     }
     guard request["direction"] == nil || key != nil && ["1", "-1"].contains(request["direction"]) else {
       throw HubError.bad("the parameter direction must be 1 or -1, and requires the parameter sort")

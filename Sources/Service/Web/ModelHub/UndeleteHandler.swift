@@ -77,7 +77,7 @@ struct UndeleteHandler {
           "the deleted versions may belong to an earlier model that was also named "
             + "\(name); toRepo names the model to restore them into"
         case .nameTaken(let name):
-          "another model named \(name) now exists; toRepo names a different name for the restored model"
+          "another model named \(name) now exists; toRepo names the new OWNER/NAME for the restored model"
         case .noModel(let name, nil):
           "the versions were deleted individually, and there is no model \(name) to "
             + "restore them into; toRepo must name a model that exists"
@@ -94,7 +94,7 @@ struct UndeleteHandler {
     // Clients ignore the case of names, so they could not tell the two models apart.
     if let other = try signed.notes.name(like: target, among: request.maySee), try signed.has(other), other != target {
       throw HubError(
-        409, "another model named \(other) now exists; toRepo names a different name for the restored model")
+        409, "another model named \(other) now exists; toRepo names the new OWNER/NAME for the restored model")
     }
   }
 }

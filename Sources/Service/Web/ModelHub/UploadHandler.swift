@@ -130,7 +130,8 @@ struct UploadHandler {
   func largeFile(_ hash: String) throws {
     let declared = request.transfer.byteCount.map { UInt64($0) }
     guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
-      throw HubError.bad("the size of the request body is missing, or differs from the declared size")
+      throw HubError.bad(
+        "the request does not state the size of the file, or the parameter size differs from the length of the body")
     }
     try uploads.receive(size, expected: Fixed32(sha256: hash), from: request.sender, request.transfer.read)
     request.answer([:])

@@ -271,7 +271,7 @@ final class Uploads: Sendable {
       "no room for an upload of \(sizeText(byteCount)): unfinished uploads are limited "
         + "to \(sizeText(limit)) and \(Self.itemCount) files, and already use "
         + "\(sizeText(used)); `rpc-serve --http-uploads` sets the size limit"
-    case .disk: "the node's disk has no room for \(sizeText(byteCount)): its store has \(space().text)"
+    case .disk: "the node's disk has no room for another \(sizeText(byteCount)): its store already uses \(space().text)"
     }
   }
 

@@ -40,7 +40,9 @@ package struct ApplicationPages: Sendable {
     case .schema, .openAPI, .list, .record, .history, .call, .outcome, .changes: return
     case .page, .drive, .status, .conflicts, .peers, .health, .ready, .metrics, .graph:
       throw Refusal(
-        .forbidden, "FOREIGN_ORIGIN", "web pages from an --http-app-origin may use only records, calls and /changes")
+        .forbidden, "FOREIGN_ORIGIN",
+        "web pages whose origin is allowed by --http-app-origin may use "
+          + "only the routes of records, calls and /changes")
     }
   }
 }

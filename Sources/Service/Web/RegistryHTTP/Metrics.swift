@@ -86,7 +86,7 @@ enum Metrics {
     func reasons(_ waits: [NodeWait]) -> [(MetricsText.Labels, Int)] {
       Set(waits.map(\.reason)).sorted().map { ([("reason", $0)], 1) }
     }
-    metrics.add("waits", "What the node waits for.", reasons(status.waits + status.problems))
+    metrics.add("waits", "What the node is waiting for, by reason.", reasons(status.waits + status.problems))
     metrics.add("problems", "Problems that require an operator's action, by reason.", reasons(status.problems))
     metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
     metrics.add("ready", "Whether /ready answers with 200.", status.obstacles.isEmpty ? 1 : 0)

@@ -60,7 +60,7 @@ package struct Curl: Sendable {
   func follow(_ reference: String, from address: WebAddress) throws -> WebAddress {
     guard !reference.isEmpty, let next = address.following(reference) else {
       throw UpstreamFailure.wrong(
-        "refers to something that is not an HTTP address: \(reference.prefix(60).prefix { $0 != "?" })")
+        "redirects or links to something that is not an HTTP address: \(reference.prefix(60).prefix { $0 != "?" })")
     }
     guard next.isSecure || !address.isSecure else {
       throw UpstreamFailure.wrong("redirects or links from HTTPS to the insecure address \(next.origin)")

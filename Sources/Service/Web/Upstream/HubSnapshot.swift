@@ -65,7 +65,9 @@ package struct HubSnapshot: Sendable {
 
   /// Why no version can have a file at a path. Such a file is listed and served, but fetched each time.
   package static func obstacle(toStoring path: String) -> UpstreamFailure? {
-    do throws(HubError) { try Commit.check(path: path) } catch { return .wrong("lists a bad path: \(error.text)") }
+    do throws(HubError) { try Commit.check(path: path) } catch {
+      return .wrong("lists a file that cannot be stored: \(error.text)")
+    }
     return path.prefix { $0 != "/" } == Mirror.listPath
       ? .wrong("lists the path \(Mirror.listPath), which is reserved for a mirror's own list of files") : nil
   }
@@ -110,7 +112,9 @@ package struct HubSnapshot: Sendable {
     let digits = large?["oid"]?.string
     // So the public hub shows a gated model to those who may not read it.
     if (digits ?? xetHash)?.hasPrefix("*") == true {
-      throw UpstreamFailure.gated("hides the hash of \(path): the owner of --upstream-token must accept the licence")
+      throw UpstreamFailure.gated(
+        "hides the hash of \(path), because access is gated; the owner of the "
+          + "token in --upstream-token must accept the licence")
     }
     if digits == nil, xetHash != nil { return .xet(gitID: id) }
     guard let large else { return .small(gitID: id) }

@@ -43,7 +43,7 @@ extension Curl {
 
   private func refusal(byProxy status: Int, at address: WebAddress) -> UpstreamFailure {
     let remedy =
-      status == 407 ? "put the proxy's user name and password in that variable" : "allow \(address.host) there"
+      status == 407 ? "put the proxy's user name and password in that variable" : "allow \(address.host) at the proxy"
     return .misconfigured(
       subject(address) + "is blocked by the proxy in \(address.proxyVariable ?? "use") (\(status)); \(remedy)")
   }
@@ -80,7 +80,7 @@ extension Curl {
     case (404, "RevisionNotFound"): .noRevision("has no revision \(revision) of \(id)")
     // Without a valid token, the public hub does not tell a missing model from a private one.
     case (401, nil) where !head.isAboutToken, (401, "RepoNotFound") where !head.isAboutToken, (404, _):
-      .noModel("has no \(HubName.noun(for: name)) \(id), or does not show it" + hint)
+      .noModel("has no \(HubName.noun(for: name)) \(id), or keeps it private" + hint)
     default: failure(head, about: "the list of files", of: name)
     }
   }

@@ -18,7 +18,7 @@ struct CatCommand: ParsableCommand {
 
   @OptionGroup var drive: DriveOptions
 
-  @Argument(help: "The file.")
+  @Argument(help: "The path of the file in the model or drive.")
   var path: String?
 
   func run() throws {

@@ -60,7 +60,7 @@ struct DeleteCommand: ParsableCommand {
         "size": .integer(Int64(byteCount)), "dryRun": .bool(dryRun),
       ])
     } else {
-      let space = "up to \(sizeText(byteCount)) on each node"
+      let space = "frees up to \(sizeText(byteCount)) on each node"
       try output.line(SafeText.line("\(dryRun ? "would delete" : "deleted") \(subject): \(space)"))
     }
     try output.flush()

@@ -88,8 +88,8 @@ struct FreeCommand: ParsableCommand {
     let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
     if try !store.free(ranges, of: log) {
       Messages.warning(
-        "some of the freed space remains in the store, for reuse: a reader still "
-          + "needs the space, or the file system cannot reclaim it"
+        "some space was not returned to the file system, because a reader still needs it or "
+          + "the file system cannot reclaim it; the store will reuse that space"
       )
     }
     // This reports a file that cannot be deleted.

@@ -30,7 +30,7 @@ struct ImportCommand: ParsableCommand {
 
   @OptionGroup var choice: FileChoice
 
-  @Argument(help: "The folder.", completion: .directory)
+  @Argument(help: "The folder to copy into the drive.", completion: .directory)
   var folder: String
 
   @OptionGroup var drive: DriveOptions

@@ -14,7 +14,7 @@ import Upstream
 
 struct MirrorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "mirror", abstract: "Fetch a model or a data set from another hub, and publish it under its name.")
+    commandName: "mirror", abstract: "Fetch a model or data set from another hub, and publish it under the same name.")
 
   @OptionGroup var upstream: UpstreamOptions
   @OptionGroup var registry: RegistryOptions

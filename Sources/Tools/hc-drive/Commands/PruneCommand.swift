@@ -64,7 +64,8 @@ struct PruneCommand: ParsableCommand {
     let verb = dryRun ? "would delete" : "deleted"
     for id in ids { try output.line(SafeText.line("\(verb) \(name)@\(id.short)")) }
     try output.flush()
-    Messages.note("\(verb) \(ids.count) of \(counted(history.count, "version")): up to \(sizeText(size)) on each node")
+    Messages.note(
+      "\(verb) \(ids.count) of \(counted(history.count, "version")): frees up to \(sizeText(size)) on each node")
   }
 
   private func unnamed(
@@ -72,8 +73,8 @@ struct PruneCommand: ParsableCommand {
   ) throws -> [VersionID] {
     guard let ages = try access.ages(of: ids, at: signed.length) else {
       let text =
-        "no version is deleted: --older-than requires a running node of release 0.4.0 or "
-        + "later, which knows when each version was last on a branch"
+        "keeping all versions, because --older-than requires a running node of release 0.4.0 or "
+        + "later; only such a node knows when each version was last on a branch"
       guard dryRun else { throw ToolError(.temporary, text) }
       Messages.warning(text)
       return []
@@ -81,8 +82,8 @@ struct PruneCommand: ParsableCommand {
     let old = zip(ids, ages).filter { $1 >= time }.map(\.0)
     if old.count < ids.count {
       Messages.note(
-        "keeping \(counted(ids.count - old.count, "older version")): a version's age is measured from "
-          + "when it last had a branch or tag, or from when the node was upgraded or joined")
+        "keeping \(counted(ids.count - old.count, "version")) because of --older-than: a version's age is "
+          + "measured from when it last had a branch or tag, or from when the node was upgraded or joined")
     }
     return old
   }

@@ -27,7 +27,7 @@ struct PublishCommand: ParsableCommand {
 
   @OptionGroup var choice: FileChoice
 
-  @Argument(help: "The folder.", completion: .directory)
+  @Argument(help: "The folder to publish.", completion: .directory)
   var folder: String
 
   @Argument(help: "The name of the model, which is created if it is missing.")

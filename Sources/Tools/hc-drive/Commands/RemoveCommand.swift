@@ -11,7 +11,7 @@ struct RemoveCommand: ParsableCommand {
 
   @OptionGroup var drive: DriveOptions
 
-  @Argument(help: "The files.")
+  @Argument(help: "The paths of the files to remove.")
   var paths: [String]
 
   func run() throws {

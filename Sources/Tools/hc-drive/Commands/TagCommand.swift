@@ -112,7 +112,7 @@ struct TagCommand: ParsableCommand {
           ? "the tag \(ref) already points to \(present.id.short), and a tag cannot be moved to another version"
           : "a branch named \(ref) already exists",
         hint:
-          "choose another name, or delete the existing one first: "
+          "choose another name, or delete the existing branch or tag first: "
           + "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))")"
       )
     }

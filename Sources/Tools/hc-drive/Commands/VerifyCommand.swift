@@ -83,7 +83,8 @@ struct VerifyCommand: ParsableCommand {
     try open.warnOfLostFiles()
     let output = Output.standard()
     try output.line(
-      "\(counted(count, "file")) checked" + (missing == 0 ? ", all valid" : ", \(missing) of them not complete here"))
+      "\(counted(count, "file")) checked"
+        + (missing == 0 ? ", all valid" : ", \(missing) of them incomplete in this store"))
     try output.flush()
     if missing > 0 { throw NegativeAnswer() }
   }

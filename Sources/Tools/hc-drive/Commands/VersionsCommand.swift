@@ -12,7 +12,7 @@ struct VersionsCommand: ParsableCommand {
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: "The model; with @ and a branch, tag or id, only that version.")
+  @Argument(help: "The model. Add @ and a branch, tag or id to list only that version.")
   var model: String
 
   private struct Row {

@@ -32,7 +32,7 @@ struct FoundModel {
   /// Says what a reader would not expect: that files are missing, or that nothing pins them.
   func warn() {
     if let version = pinned?.version, Mirror.isPart(version) {
-      Messages.warning("not all files were fetched from the upstream. \(version.message)")
+      Messages.warning("this mirror is incomplete: not all files were fetched from the upstream (\(version.message))")
     }
     guard pinned == nil else { return }
     Messages.warning(

@@ -114,7 +114,7 @@ final class Exclusions {
     for name in Self.privateNames {
       let paths = privatePaths.filter { $0.nameText == name }
       guard let first = paths.min() else { continue }
-      let more = paths.count > 1 ? " and \(paths.count - 1) more of that name" : ""
+      let more = paths.count > 1 ? " and \(paths.count - 1) more with the same name" : ""
       Messages.note("\(deed) \(first)\(more); pass --include \(name) to include such files")
     }
   }

@@ -30,7 +30,7 @@ struct PeerOptions: ParsableArguments {
 
   @Option(
     name: .customLong("view"),
-    help: ArgumentHelp("Read models only from the registry with this view key.", valueName: "key"))
+    help: ArgumentHelp("Read models only from the registry whose view has this key.", valueName: "key"))
   var view: KeyArgument?
 
   @OptionGroup var registry: BaseOptions

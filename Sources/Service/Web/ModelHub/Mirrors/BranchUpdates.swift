@@ -112,8 +112,8 @@ final class BranchUpdates: Sendable {
     for attempt in 1...Self.attemptCount {
       do { return try update(branch, from: start, to: new) } catch {
         let text =
-          "if the upstream is down, \(HubName.id(of: branch.name))@\(branch.revision) is still "
-          + "served at the old commit \(start.short), because files of the new commit "
+          "the old commit \(start.short) of \(HubName.id(of: branch.name))@\(branch.revision) "
+          + "will be served whenever the upstream is down, because files of the new commit "
           + "\(new.commit.short) are missing: \(readerPool.problem(error).text)"
         let isOutage = (error as? UpstreamFailure)?.isOutage == true
         if attempt == 1 || !isOutage { readerPool.settings.warn(text) }

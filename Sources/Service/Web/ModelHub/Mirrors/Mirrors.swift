@@ -127,7 +127,7 @@ final class Mirrors: Sendable {
   func upstreamRefs(of name: String, for request: HubRequest) throws -> (refs: [Upstream.Ref], isFresh: Bool) {
     let subject = "branches and tags of \(HubName.id(of: name)) may be missing"
     guard let upstream = readerPool.settings.upstream, try isAllowed(name, for: request) else {
-      request.warn("\(subject): this node does not ask the upstream")
+      request.warn("\(subject): this node is not configured to ask the upstream about that name")
       return ([], false)
     }
     let (refs, failure) = try refCache.refs(of: name, upstream, waits: request.transfer.fields["X-Upstream-Age"] == nil)
@@ -176,7 +176,8 @@ final class Mirrors: Sendable {
     guard let current else { throw failure }
     let time = timeText(milliseconds: min(current.snapshot.time, now))
     let text =
-      "serving the cached copy of \(HubName.id(of: key.name))@\(key.revision), fetched at \(time): \(failure.text)"
+      "\(HubName.id(of: key.name))@\(key.revision) is served from the "
+      + "cached copy, fetched at \(time): \(failure.text)"
     request.transfer.fields["X-Upstream-Age"] = "\((now - min(now, current.snapshot.time)) / 1_000)"
     request.warn(text)
     if lookup == nil {

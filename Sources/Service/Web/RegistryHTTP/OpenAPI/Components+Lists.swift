@@ -71,7 +71,9 @@ extension Components {
         ("next", JSONSchema.count.described("Pass this value as 'before' to get older changes.")),
         (
           "historyStart",
-          JSONSchema.count.described("Of the changes before this block, a compaction has kept only the last one.")
+          JSONSchema.count.described(
+            "The block at which the full history begins. A compaction has "
+              + "kept only the last change before this block.")
         ),
       ]
       return JSONSchema.object(members, required: ["changes"])

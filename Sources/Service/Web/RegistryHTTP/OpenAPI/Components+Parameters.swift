@@ -73,7 +73,7 @@ extension Components {
     }
     return switch name {
     case _ where RecordSelection.comparisons.contains(name):
-      (text, "Several values for the comparison \(name), as a JSON object with the names of their fields.")
+      (text, "Applies the comparison \(name) to several fields: a JSON object that maps field names to values.")
     case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
     case "search": (text, "Words that a record must contain (case-insensitive).")
     case "after":

@@ -87,7 +87,7 @@ extension Components {
       let sum =
         collection.takesSums(field.name) ? [("add", field.type == "float64" ? JSONSchema.number : Self.amount)] : []
       return JSONSchema.closedObject(sum + words.map { ($0, value) })
-        .described("Changes the field, if its stored value meets all comparisons.")
+        .described("Changes the field, if its stored value satisfies all the given comparisons.")
     }
   }
 

@@ -45,9 +45,10 @@ enum Failures {
     case .gone: "The node no longer has the state or the history that the request needs."
     case .preconditionFailed: "A condition does not hold."
     case .tooLarge, .targetTooLong, .fieldsTooLarge: "A part of the request is too large."
-    case .unsupportedMedia: "The body is compressed, or is a merge patch, which some member may not support."
+    case .unsupportedMedia:
+      "The body is compressed, or it is a merge patch and some member may not support merge patches."
     case .unavailable: "Try again later, or at another node."
-    case .gatewayTimeout: "The request timed out. A write remains stored, so do not repeat it."
+    case .gatewayTimeout: "The request timed out. If it was a write, the write remains stored, so do not repeat it."
     default: "The node, a program or a command has failed."
     }
   }

@@ -43,11 +43,11 @@ extension Operation {
 
   static func create(_ form: RecordForm, _ components: Components) -> Operation {
     let collection = form.collection
-    var operation = Operation("create \(collection.name)", "Add a record whose key the node fills in", form)
+    var operation = Operation("create \(collection.name)", "Add a record, and let the node generate its key", form)
     operation.bodies = [(jsonType, components.newRecord(collection, hasKey: true))]
     // A key that is filled with the time can be that of another record.
     operation.answer(
-      .ok, "The record has replaced another.", components.record(collection), headers: [.tag, .location])
+      .ok, "The record has replaced an existing record.", components.record(collection), headers: [.tag, .location])
     operation.answer(.created, "The new record.", components.record(collection), headers: [.tag, .location])
     operation.answerWithTicket(components)
     return operation
@@ -63,7 +63,7 @@ extension Operation {
       operation.summary = "Write a whole record"
       operation.take(.ifMatch, .ifNoneMatch, .idempotencyKey, .prefer)
       operation.bodies = [(jsonType, components.newRecord(collection, hasKey: false))]
-      operation.answer(.ok, "The record has replaced another.", record, headers: headers)
+      operation.answer(.ok, "The record has replaced an existing record.", record, headers: headers)
       operation.answer(.created, "The record is new.", record, headers: headers)
       operation.answerWithTicket(components)
     case "PATCH":
@@ -114,7 +114,9 @@ extension Operation {
     var operation = Operation(name: "follow changes", summary: "Follow the changes of records as they happen")
     operation.take(.lastEventID)
     operation.answer(
-      .ok, "Server-sent events without an end. Each has a change as JSON in 'data', and its position in 'id'.",
+      .ok,
+      "An endless stream of server-sent events. Each event has a change "
+        + "as JSON in 'data', and its position in 'id'.",
       JSONSchema.text, type: Router.eventStream.fields["Content-Type"] ?? "")
     return operation
   }

@@ -70,17 +70,17 @@ async function moveBranch(model, branch, from, to) {
  */
 function obstacleToPromotion(branch, id, { branches, tags }) {
   if (!branch) return 'Enter the name of a branch.'
-  if (tags.some(({ name }) => name === branch)) return 'This is the name of a tag, which never moves.'
+  if (tags.some(({ name }) => name === branch)) return 'A tag has this name, and a tag cannot be moved.'
   if (branches.some(({ name, targetCommit }) => name === branch && targetCommit === id)) {
     return 'The branch is at this version already.'
   }
   if (!/^(?!-)[\w./+-]{1,128}$/.test(branch)) {
-    return 'A name has up to 128 letters, digits and . _ - / +, and does not begin with -.'
+    return 'A name may have up to 128 letters, digits and the characters ._-/+ and must not begin with a dash.'
   }
   // A browser takes these names for steps in the path of the request.
   if (/^\.\.?$/.test(branch)) return 'A name cannot be one or two dots.'
   const isLikeId = /^[0-9a-f]+$/i.test(branch) && branch.length >= (/^\d+$/.test(branch) ? 21 : 12)
-  return isLikeId ? 'This name would be taken for the id of a version.' : ''
+  return isLikeId ? 'This name is not allowed, because it looks like the id of a version.' : ''
 }
 
 /**

@@ -58,10 +58,10 @@ async function cardOf(model, version) {
   const tables = dataSetTables(model)
   const file = cardFile(model)
   if (file && file.kept === false) {
-    return [...tables, note('Only the upstream has the card. It is shown after a download of ',
+    return [...tables, note('Only the upstream has the card so far. To see the model card here, download ',
       fileLink(model.entry.name, version, file.path, file.path), '.')]
   }
-  if (!body) return tables.length ? tables : [note('This version has no card. The text of README.md would be here.')]
+  if (!body) return tables.length ? tables : [note('This version has no model card (README.md).')]
   const files = new Map(model.files.items.map((file) => [file.path, file]))
   /** @type {Card} */
   const card = { model, version, files, targets: new Map(), loads: [] }

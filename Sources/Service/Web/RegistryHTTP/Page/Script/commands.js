@@ -43,7 +43,7 @@ const isLoopback = (host) => /^(localhost|127\.[\d.]+|\[::1\]|\[::ffff:127\.[\d.
  */
 function serverOf(state, pageHost) {
   const own = state && ownNode(state)
-  if (!state || !own || !own.rpcKey) return { remark: 'The node has not told its address.' }
+  if (!state || !own || !own.rpcKey) return { remark: 'The node has not reported its address.' }
   const addresses = (state.listening || []).map((address) => {
     const colon = address.lastIndexOf(':')
     const host = address.slice(0, colon)
@@ -51,7 +51,7 @@ function serverOf(state, pageHost) {
     return { host: isAny ? pageHost : host, port: address.slice(colon), isOpen: !isLoopback(host) }
   })
   const best = addresses.find(({ host }) => !isLoopback(host)) || addresses.find(({ isOpen }) => isOpen) || addresses[0]
-  const remedy = ' For other machines, start it with --listen 0.0.0.0:PORT.'
+  const remedy = ' To let other machines connect, start the node with --listen 0.0.0.0:PORT.'
   if (!best) return { remark: 'The node listens on no TCP port, so hc-drive needs its Unix socket or a DHT.' + remedy }
   const remark = best.isOpen ? '' : 'The node listens only on loopback, so this works only on its machine.' + remedy
   return { server: own.rpcKey + '@' + best.host + best.port, remark }
@@ -93,7 +93,7 @@ function hubCommands({ entry, version, revision, files }, address) {
   ]
   if (type || !paths.some((path) => /\.gguf$/i.test(path))) return commands
   const llama = version.branches.includes('main') ? { line: endpoint + 'llama-server -hf ' + shellWord(name) }
-    : { remark: 'It fetches only the branch main.' }
+    : { remark: 'llama.cpp can download only the branch main.' }
   return [...commands, { title: 'llama.cpp', ...llama }, ollamaCommand(name, version, revision, address)]
 }
 
@@ -108,12 +108,12 @@ function ollamaCommand(name, version, revision, address) {
   const title = 'Ollama'
   const refs = [...version.branches, ...version.tags]
   const ref = [revision, ...refs].find((ref) => refs.includes(ref) && /^\w[\w.-]*$/.test(ref))
-  if (address.pathname !== '/') return { title, remark: 'It cannot use a server below a path.' }
-  if (!name.includes('/')) return { title, remark: 'It needs a name of the form owner/model.' }
-  if (!ref) return { title, remark: 'It needs a branch or a tag, of letters, digits and _.- alone.' }
+  if (address.pathname !== '/') return { title, remark: 'Ollama cannot use a server whose URL has a path.' }
+  if (!name.includes('/')) return { title, remark: 'Ollama needs a model name of the form owner/model.' }
+  if (!ref) return { title, remark: 'Ollama needs a branch or tag whose name has only letters, digits and _.-' }
   const source = shellWord(address.host + '/' + name + (ref === 'main' ? '' : ':' + ref))
   const line = 'ollama pull ' + (address.protocol === 'http:' ? '--insecure ' : '') + source
-  return { title, line, remark: token ? 'It sends no token, so this works only where reading needs none.' : '' }
+  return { title, line, remark: token ? 'Ollama sends no token, so the server must allow anonymous reads.' : '' }
 }
 
 /**
@@ -126,7 +126,7 @@ function driveCommand({ entry: { name }, version, revision }, { server, remark }
   const ref = version && version.upstream ? 'upstream/' + revision.slice(0, 40) : revision
   const source = shellWord('model:' + name + (version ? '@' + ref : ''))
   const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
-  const doubt = line && !version ? 'It needs a node that has the drive. ' : ''
+  const doubt = line && !version ? 'This command works only if the node has the drive. ' : ''
   return { title: 'hc-drive', line, remark: doubt + (remark || '') }
 }
 
@@ -142,7 +142,7 @@ function commandPanel(model) {
     token && model.version && remark('Set HF_TOKEN to your token first.'),
     ...commands.map((command) => commandBlock(command.title, command.line, command.remark)),
     isLoopback(address.hostname) && (model.version || !node.remark) &&
-      remark('These lines have the address of this page, which only this machine reaches.'))
+      remark('These commands use the address of this page, which is reachable only from this machine.'))
 }
 
 /**

@@ -24,10 +24,10 @@ async function showConflicts() {
     /** @type {ConflictList[]} */
     const [replaced, refused] = await Promise.all(
       ['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
-    fill($('conflicts'), ...conflictSection('Replaced by a write that had not seen them', replaced),
-      ...conflictSection('Stored, and then refused', refused),
-      commandBlock('Print repairs of the open conflicts, on a node', 'ab-linearize conflicts --requests'),
-      commandBlock('Print the dismissal of one conflict', 'ab-linearize conflicts --dismissals --id ID'))
+    fill($('conflicts'), ...conflictSection('Writes replaced by a write that had not seen them', replaced),
+      ...conflictSection('Writes that were stored, and then refused', refused),
+      commandBlock('On a node, print requests that repair the open conflicts', 'ab-linearize conflicts --requests'),
+      commandBlock('Print a request that dismisses one conflict', 'ab-linearize conflicts --dismissals --id ID'))
     tell()
   } catch (error) {
     tell(error)
@@ -39,9 +39,10 @@ async function showConflicts() {
  * @param {ConflictList} list
  */
 const conflictSection = (title, { conflicts, more, gaps }) => [
-  make('h2', {}, title), ...conflicts.map(conflictCard), !conflicts.length && note('None is known here.'),
-  more && note('These are the newest. The command ab-linearize conflicts lists all.'),
-  ...gaps.map(({ from, to }) => note(`This list may lack some between the positions ${from} and ${to}.`))
+  make('h2', {}, title), ...conflicts.map(conflictCard),
+  !conflicts.length && note('This node knows of no such conflicts.'),
+  more && note('Only the newest conflicts are shown. The command ab-linearize conflicts lists all of them.'),
+  ...gaps.map(({ from, to }) => note(`This list may lack conflicts between the positions ${from} and ${to}.`))
 ]
 
 /** @param {Conflict} conflict */

@@ -34,7 +34,7 @@ async function showList(collection) {
   const search = place().get('search') || ''
   const isFiltered = String(selection(collection)) !== ''
   fill($('none'), isFiltered ? 'No ' + collection.noun + ' matches.' : 'There are no ' + collection.nouns + ' yet.')
-  fill($('others'), ...(collection.kind && !isLimited ? ['This list has what clients of the hub can load. ',
+  fill($('others'), ...(collection.kind && !isLimited ? ['This list shows only what hub clients can load. ',
     make('a', { href: '#' + new URLSearchParams({ collection: entries().id, ...search && { search } }) },
       search ? 'Search all entries' : 'Show all entries')] : []))
   const isNew = query !== listing.query || !listing.records.length

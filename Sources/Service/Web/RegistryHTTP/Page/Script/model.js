@@ -76,7 +76,7 @@ async function showModel(list, name, isNew) {
  */
 async function modelOnHub(name) {
   if (!isHubName(name)) {
-    throw new Refusal(404, { error: 'Clients of a model hub do not take this name, so this token cannot read it.' })
+    throw new Refusal(404, { error: 'Hub clients cannot use this name, so a limited token cannot read the model.' })
   }
   const model = await loadModel({ name, driveKey: '', type: '' })
   // The hub also answers for a former name, and for a name in another case.

@@ -19,7 +19,7 @@ async function showNodes() {
     const harmless = state.waiting.filter((wait) => !isAmong(wait, state.problems))
     fill($('waits'), problems.length > 0 && card('An operator must act', problems),
       harmless.length > 0 && card('This node waits for', harmless),
-      !state.waiting.length && card('This node waits for nothing', [], note('Everything that it has is signed.')))
+      !state.waiting.length && card('This node waits for nothing', [], note('All of its data is signed.')))
     /** @param {Member} node */
     const rank = (node) => node === ownNode(state) ? '' : nodeName(state, node)
     fill($('members'), ...[...state.nodes].sort((a, b) => rank(a).localeCompare(rank(b))).map((node) => {
@@ -62,12 +62,12 @@ function memberCard(state, node, waits) {
       ['Unfinished uploads', space && space.uploads > 0 && size(space.uploads)],
       ['Trash', space && Boolean(space.trash) && 'up to ' + size(Number(space.trash))],
       ['Log', log && counted(log.length, 'entry', 'entries') +
-        (log.percent < 100 ? `, ${log.percent} % are here` : '')],
+        (log.percent < 100 ? `, ${log.percent} % stored here` : '')],
       ['Waits for', !isOwn &&
         (waits ? waits.map((wait) => named(state, wait.text)).join('\n') || 'nothing' : 'not known here')],
       ['OK to stop', node.presence === 'up' && node.okToStop !== null &&
         (node.okToStop ? 'yes' : 'no: ' + node.stopObjections.join('; '))],
-      ['Program', node.software],
+      ['Software', node.software],
       ['Local key', make('span', { className: 'key' }, node.key)]
     ]))
 }

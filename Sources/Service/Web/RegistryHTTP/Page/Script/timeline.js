@@ -43,7 +43,7 @@ async function timelineOf(name, model) {
     make('nav', { className: 'small', ariaLabel: 'Filter' }, ...filters.map(([id, title]) =>
       make('a', { href: link({ 'model.tab': id }), ariaCurrent: String(id === filter) }, title))),
     tab === 'commit' && !unfolded && note('There is no such commit. It may have been deleted.'),
-    items.length ? make('div', { className: 'timeline' }, ...pagedRows(page, row)) : note('There are none.'),
+    items.length ? make('div', { className: 'timeline' }, ...pagedRows(page, row)) : note('Nothing to show.'),
     filter !== 'versions' && olderNote(past)
   ]
 }

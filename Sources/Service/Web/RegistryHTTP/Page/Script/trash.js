@@ -19,7 +19,7 @@ async function showTrash() {
     /** @type {Deletion[]} */
     const deletions = await get('/api/trash')
     fill($('trash'), make('h2', {}, 'Trash'),
-      note(deletions.length ? 'What is here can be brought back, with its ids and tags, until it expires.'
+      note(deletions.length ? 'Deleted items can be restored, with their ids and tags, until they expire.'
         : 'The trash is empty.'),
       ...deletions.map((deletion) => deletionCard(deletion, deletions.filter(({ name }) => name === deletion.name))))
     tell()
@@ -58,11 +58,11 @@ function deletionCard(deletion, all) {
     make('p', {}, make('span', { className: 'key' }, id.slice(0, 12)), ' ', foreign(message)),
     make('p', { className: 'soft small' }, (wholeModel ? whole : '') + counted(versions, 'version') + ' · ' +
       size(deletion.size) + ' · deleted ', moment(time), ' · expires ', moment(expiry)),
-    needsModel && make('p', { className: 'soft small' }, 'Its model was deleted later: bring that back first.'),
+    needsModel && make('p', { className: 'soft small' }, 'The model was deleted later. Restore the model first.'),
     deletion.writable && isHubName(name) && make('button',
       { type: 'button', ariaLabel: `Undelete ${name} ${abridged(id)}`, onclick: () => askToUndelete(deletion) },
       'Undelete…'),
-    !isLimited && commandBlock('Bring it back, on a node',
+    !isLimited && commandBlock('To restore, run on a node',
       shellLine('hc-drive undelete', wholeModel && all.length === 1 ? name : name + '@' + id.slice(0, 12))))
 }
 
@@ -74,7 +74,7 @@ function askToUndelete({ name, id: revision, versions, wholeModel }) {
     : [counted(versions, 'version') + ' of ', foreign(id)]
   const parts = [
     make('p', {}, 'Clients will be able to load ', ...what, ' again.'),
-    make('label', {}, wholeModel ? 'Under another name, if you want ' : 'Into another model, if you want ', input)
+    make('label', {}, wholeModel ? 'Under another name (optional) ' : 'Into another model (optional) ', input)
   ]
   const change = async () => {
     const [type, typed] = [kind === 'models' ? 'model' : 'dataset', input.value.trim()]
@@ -86,7 +86,7 @@ function askToUndelete({ name, id: revision, versions, wholeModel }) {
       throw error
     })
     const href = '#' + new URLSearchParams({ entry: back.entry })
-    return [make('a', { href }, foreign(back.name)), ` has ${counted(back.versions.length, 'version')} back.`]
+    return [`Restored ${counted(back.versions.length, 'version')} of `, make('a', { href }, foreign(back.name)), '.']
   }
   confirmChange('Undelete ' + id, 'Undelete', async () => ({ parts, change }))
 }

@@ -84,7 +84,7 @@ const lastingName = (version) => version.upstream || version.tags[0] || version.
 function replicasOf({ copies }, needed) {
   const words = counted(copies, 'replica')
   if (copies >= needed) return make('span', { className: 'whole' }, words)
-  return make('strong', { className: 'whole bad' }, words + ' of ' + needed + ' needed')
+  return make('strong', { className: 'whole bad' }, words + ' (' + needed + ' needed)')
 }
 
 /**
@@ -108,7 +108,7 @@ function versionPanel({ entry, versions, version, revision, needed, isAbsent, is
   menu.onchange = () => { location.hash = link({ 'model.version': menu.value }) }
   const whole = summary && summary.upstream ? summary : version
   return make('section', { className: 'card' }, make('h3', {}, 'Version'), menu,
-    isInTrash ? note('Shown instead of the version in the trash.')
+    isInTrash ? note('The requested version is in the trash, so another version is shown.')
       : isAbsent && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
     facts([
       ['Commit', commitLink(commitId(version))],
@@ -133,7 +133,7 @@ function upstreamPanel({ summary }) {
       ['Here', isPart(summary) ? keptFiles.toLocaleString('en') + ' of ' + counted(summary.files, 'file') : 'all files']
     ]),
     isPart(summary) &&
-      make('p', { className: 'change small' }, 'Only a part is kept. The other files need the upstream.'))
+      make('p', { className: 'change small' }, 'Only some files are stored here. The rest need the upstream.'))
 }
 
 /** @param {Entry} entry */
@@ -141,14 +141,15 @@ function unpinnedPanel({ name, driveKey }) {
   const drive = facts([['Drive', make('span', { className: 'key' }, driveKey)]])
   if (!isHubName(name)) {
     return make('section', { className: 'card' }, make('h3', {}, 'Not on the hub'),
-      note('Clients of a model hub do not take this name, so the page shows no versions of it. ',
-        'Unless one pins the files, their owner can change them.'),
-      commandBlock('List its versions, on a node', shellLine('hc-drive versions', name)),
-      commandBlock('Pin the files, on a node', shellLine('hc-drive pin', name)), drive)
+      note('Hub clients cannot use this name, so this page does not show the versions of the model. ',
+        'Unless the files are pinned as a version, the owner of the drive can change them.'),
+      commandBlock('To list the versions, run on a node', shellLine('hc-drive versions', name)),
+      commandBlock('To pin the files, run on a node', shellLine('hc-drive pin', name)), drive)
   }
   return make('section', { className: 'card' }, make('h3', {}, 'No versions'),
-    note('Nothing pins these files: their owner can change them, and clients of a model hub do not find them.'),
-    commandBlock('Pin them, on a node', shellLine('hc-drive pin', name)), drive)
+    note('These files are not pinned as a version, so the owner of the drive can change them, ',
+      'and hub clients cannot find them.'),
+    commandBlock('To pin the files, run on a node', shellLine('hc-drive pin', name)), drive)
 }
 
 /** @param {Version} version */
@@ -177,7 +178,7 @@ function changeCounts(changes) {
 function changesOf({ changes }) {
   /** @param {string} words */
   const remark = (words) => make('p', { className: 'soft small' }, words)
-  if (!changes) return remark('What changed is not known: the version before it was deleted.')
+  if (!changes) return remark('The changes are unknown, because the previous version was deleted.')
   if (!changes.first.length) return remark('No file changed.')
   const rest = changes.added + changes.changed + changes.removed - changes.first.length
   return make('details', { className: 'small' }, make('summary', {}, changeCounts(changes)),
