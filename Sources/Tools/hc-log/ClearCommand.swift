@@ -69,8 +69,8 @@ struct ClearCommand: ParsableCommand {
       ])
     } else {
       try output.line(
-        "\(dryRun ? "would delete" : "deleted") \(counted(count, "block")) "
-          + "from \(blocks.lowerBound) up to \(blocks.upperBound)")
+        "\(dryRun ? "would delete" : "deleted") \(counted(count, "block")) in "
+          + "the range \(blocks.lowerBound)..\(blocks.upperBound)")
     }
     try output.flush()
   }

@@ -46,7 +46,9 @@ struct ConfirmCommand: ParsableCommand {
         try output.line(.object(object))
       } else {
         let name = SafeText.line(names[log.key] ?? options.text(log.key))
-        try output.line("\(name) \(isConfirming ? "ends" : "may not end") after \(counted(log.length, "block"))")
+        try output.line(
+          "\(name) \(isConfirming ? "is confirmed" : "needs confirmation") at "
+            + "a length of \(counted(log.length, "block"))")
       }
     }
     try output.flush()

@@ -64,7 +64,8 @@ struct DamageRemoval {
     }
     for draft in repair.lostDrafts {
       parts.append(
-        "\(isDryRun ? "would delete" : "deleted") the damaged draft \(SafeText.message(draft)), which its node rebuilds"
+        "\(isDryRun ? "would delete" : "deleted") the damaged draft "
+          + "\(SafeText.message(draft)) (unsigned blocks), which the node rebuilds"
       )
     }
     return parts.isEmpty ? "nothing is damaged" : parts.joined(separator: "; ")

@@ -15,7 +15,7 @@ extension LogReference {
         let distinct = StoredNodeNames.distinct(names)
         throw ToolError(
           .usage, "the name \(text) is ambiguous: \(keys.count) nodes have that name",
-          hint: "give one of " + keys.compactMap { distinct[$0] }.joined(separator: ", "))
+          hint: "give one of these names instead: " + keys.compactMap { distinct[$0] }.joined(separator: ", "))
       }
       guard let member = keys.first.flatMap({ LogReference(argument: KeyIdentifier.encode($0)) }) else { throw error }
       return try find(member)

@@ -32,7 +32,10 @@ struct ApplyOptions: ParsableArguments {
 
   func validate() throws {
     for name in view where !ApplySession.isName(name) || name == "local" {
-      throw ValidationError("\(name.debugDescription) cannot be the name of a view")
+      throw ValidationError(
+        "\(name.debugDescription) cannot be the name of a view: a name must have 1 to "
+          + "\(ApplyLimits.viewNameByteCount) bytes without control characters, and must not be \"local\" or begin "
+          + "with _")
     }
     if Set(exactly: view).count < view.count { throw ValidationError("--view names the same view twice") }
     if view.count > ApplyLimits.viewCount {

@@ -17,8 +17,8 @@ struct FollowCommand: ParsableCommand {
   @Option(
     name: .customLong("namespace"),
     help: ArgumentHelp(
-      "The store's namespace that holds the base; \"\" is the root (default: "
-        + "\"base\", or the node's database if that namespace is unused).",
+      "The store's namespace that holds the base; \"\" is the root. The default is "
+        + "\"base\", or the node's database if the store has no base there.",
       valueName: "name"))
   var namespace: String?
 

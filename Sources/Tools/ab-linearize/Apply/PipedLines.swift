@@ -32,7 +32,7 @@ struct PipedLines {
       rest = []
     }
     if rest.count > Self.lineLimit {
-      throw ToolError(.usage, "a line is longer than \(Self.lineLimit) bytes")
+      throw ToolError(.usage, "a line of the input is longer than the limit of \(Self.lineLimit) bytes")
     }
     if lines.contains(where: \.isEmpty) {
       throw ToolError(

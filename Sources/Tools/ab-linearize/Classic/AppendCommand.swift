@@ -111,7 +111,7 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "the clock refers to log entry \(entry.seq + 1) of \(name), but that log has the "
+        "--clock refers to log entry \(entry.seq + 1) of \(name), but that log has the "
           + "length \(length); views will wait for the missing log entries"
       )
     }

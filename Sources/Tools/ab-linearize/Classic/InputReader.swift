@@ -98,8 +98,8 @@ struct InputReader {
       let length = min(log.length, base.frozenLength(of: entry.key) ?? .max)
       guard entry.length < length else { continue }
       Messages.warning(
-        "read only \(entry.length) of the \(length) log entries of "
-          + "\(logs.text(entry.key)), because some of the remaining ones are missing"
+        "could read only \(entry.length) of the \(length) log entries of "
+          + "\(logs.text(entry.key)), because some of the remaining log entries are missing"
       )
     }
   }

@@ -45,7 +45,7 @@ struct CausalExplanationText {
     switch item.reason {
     case .onlyCandidate: "it was the only head that no other head had seen"
     case .smallest(let next):
-      "it had seen the fewest such log entries (the next head: \(next)), and short branches come last"
+      "it had seen the fewest such log entries (the runner-up had seen \(next)), and short branches come last"
     case .smallerKey:
       "it tied with other heads for the fewest such log entries, and its key is the smallest (tie-break)"
     case .batch(let end): "\(names(end)), the last log entry of its batch, was taken, and a batch stays together"

@@ -41,7 +41,7 @@ struct Causality {
   func why(_ place: Int, follows other: Int, _ names: NodeNames) -> (reason: Reason, text: String) {
     let (later, earlier) = (history.node(place), history.node(other))
     let (node, first) = (names(later.key), names(earlier))
-    if later.key == earlier.key { return (.ownLog, "\(node) made this write after its own \(first)") }
+    if later.key == earlier.key { return (.ownLog, "\(node) made this write after its own write \(first)") }
     if has(place, seen: other) { return (.dependency, "\(node) had seen \(first) when it made this write") }
     let apart = "neither this write nor \(first) had seen the other, "
     if history.entries.group(place) != history.entries.group(other) {

@@ -43,7 +43,9 @@ struct GraphInput: ParsableArguments {
       throw ValidationError(
         "--indexer needs --stdin or --input, because a base in a store already records its indexers")
     }
-    if causal, !indexer.isEmpty { throw ValidationError("--indexer has no effect in the causal order") }
+    if causal, !indexer.isEmpty {
+      throw ValidationError("--indexer cannot be combined with --causal, because the causal order does not use votes")
+    }
   }
 
   /// Opens the logs, and computes the order by votes if it is needed.

@@ -32,7 +32,7 @@ extension ApplyError: ToolErrorConvertible {
     let cause = (underlying as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(underlying)")
     return ToolError(
       cause.status,
-      "cannot apply the log entries from number \(sequence + 1) of \(name(change)) onward: \(cause.message)",
+      "cannot apply log entry \(sequence + 1) of \(name(change)) and the log entries after it: \(cause.message)",
       hints: cause.hints)
   }
 }

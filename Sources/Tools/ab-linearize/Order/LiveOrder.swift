@@ -103,8 +103,8 @@ final class LiveOrder {
     if members.hasOtherRule {
       throw ToolError(
         .incompatible,
-        "--live cannot follow this base, because its indexers were changed by an "
-          + "operation that is not one of a hypertools database",
+        "--live cannot follow this base, because its indexers were changed by "
+          + "an operation that hypertools databases do not use",
         hint:
           "leave out --live to read the indexers from the system log, or keep the base up "
           + "to date with `ab-linearize follow` and its apply program"

@@ -13,7 +13,7 @@ struct SpecOptions: ParsableArguments {
   @Option(
     name: .customLong("type"),
     help: ArgumentHelp(
-      "With --spec: decode all values as this type, for values that do not begin with an operation id.",
+      "With --spec: decode all values as this type. Use this option if the values do not begin with an operation id.",
       valueName: "name"))
   var type: String?
 

@@ -98,7 +98,7 @@ struct ImportCommand: ParsableCommand {
     var table = Table(("KEY", .left), ("LENGTH", .right), ("NEW", .right), ("", .left))
     for line in lines {
       guard options.json else {
-        let news = line.before == nil ? "new" : line.blocks == 0 ? "nothing new" : "had \(line.before ?? 0)"
+        let news = line.before == nil ? "new" : line.blocks == 0 ? "nothing new" : "length was \(line.before ?? 0)"
         let gaps = line.isComplete == false ? ", and blocks are missing" : ""
         table.add(cells: [
           .key(options.text(line.head.key)), "\(line.length)", "\(line.blocks)",

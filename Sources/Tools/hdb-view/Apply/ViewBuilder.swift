@@ -123,8 +123,8 @@ final class ViewBuilder {
     {
       throw ToolError(
         .integrity, "the input lacks the first log entries of the base, and has no signed state to start from instead",
-        hint: "this version of `ab-linearize order` includes the signed state in "
-          + "its output, once its store holds the whole state")
+        hint: "use `ab-linearize order` from this version of hypertools, which prints the "
+          + "signed state once its store holds all of that state")
     }
     let place = position ?? 0
     if let index = node.index, index != place {

@@ -24,7 +24,8 @@ struct DiffCommand: ParsableCommand {
   @Option(
     name: .customLong("load"),
     help: ArgumentHelp(
-      "With --undo: undo only the writes of this bulk load, by the name that rpc-call printed. Give no lengths then.",
+      "With --undo: undo only the writes of the bulk load with this name, which "
+        + "rpc-call printed. Leave out the arguments <before> and <after>.",
       valueName: "name"),
     transform: { text in
       guard let load = LoadReference(text) else {

@@ -59,7 +59,10 @@ struct GetCommand: ParsableCommand {
     opened.end()
     if let made { try made.file.write(to: made.path) }
     guard let found else {
-      throw ToolError(.negative, "there is no \(entry.definition.name) \((names + key).joined(separator: " "))")
+      throw ToolError(
+        .negative,
+        "there is no record with the key "
+          + "\((names + key).joined(separator: " ")) in the collection \(entry.definition.name)")
     }
     try RecordWriter(entry, specification, options).writeAlone(found)
   }

@@ -20,7 +20,8 @@ struct WatchCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Begin after this position in the change feed (0 for the beginning, or now), and print each change's position.",
+      "Begin after this position in the change feed, and print each change's position. Give 0 "
+        + "to print all changes, or the word now to print only new changes.",
       valueName: "position"))
   var since: String?
 

@@ -39,7 +39,7 @@ struct CaughtUpNode {
     if isUnconfirmed { Messages.warning("this node's state may be stale: \(FreshRead.Obstacle.unsupported.rawValue)") }
     guard silentCount > 0 else { return }
     Messages.warning(
-      "\(counted(silentCount, "member is", "members are")) silent; if the same values were "
-        + "written there and have not arrived yet, the undo may erase those writes")
+      "\(counted(silentCount, "member is", "members are")) silent; if a caller has written the same values as "
+        + "the load at a silent member, the undo may erase that write, which has not arrived here yet")
   }
 }

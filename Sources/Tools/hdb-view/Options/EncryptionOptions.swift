@@ -24,7 +24,9 @@ struct EncryptionOptions: ParsableArguments {
   var viewName: String?
 
   func validate() throws {
-    if file != nil, registry.base == nil { throw ValidationError("--encryption-key needs --base, the base key") }
+    if file != nil, registry.base == nil {
+      throw ValidationError("--encryption-key also requires the base key, given with --base")
+    }
   }
 
   /// The encryption of a view with this manifest; nil without these options.

@@ -33,7 +33,7 @@ struct ViewOptions: ParsableArguments {
 struct VersionOptions: ParsableArguments {
   @Option(
     name: .customLong("at"),
-    help: ArgumentHelp("Read an earlier state: a length of the view, or `signed`.", valueName: "length"))
+    help: ArgumentHelp("Read an earlier state: give a length of the view, or the word signed.", valueName: "length"))
   private var length: LengthArgument?
 
   @Option(

@@ -9,7 +9,7 @@ struct NodeOptions: ParsableArguments {
   @Option(
     name: [.customLong("peer"), .customLong("server")],
     help: ArgumentHelp(
-      "Read from this node; repeatable. With --base, its address is enough.", valueName: "key@address"),
+      "Read from this node; repeatable. With --base, you can leave out the node's key.", valueName: "key@address"),
     transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []
 
