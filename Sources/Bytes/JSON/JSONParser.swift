@@ -75,9 +75,11 @@ struct JSONParser {
 
   mutating func literal(_ text: StaticString, _ value: JSON) throws(JSONError) -> JSON {
     let end = position + text.utf8CodeUnitCount
-    guard end <= bytes.count else { throw failure("expected true, false or null") }
+    guard end <= bytes.count else {
+      throw failure("unknown word: expected true, false, null or a string in double quotes")
+    }
     for i in 0..<text.utf8CodeUnitCount where bytes[position + i] != text.utf8Start[i] {
-      throw failure("expected true, false or null")
+      throw failure("unknown word: expected true, false, null or a string in double quotes")
     }
     position = end
     return value

@@ -223,7 +223,9 @@ package struct SchemaTypes: Sendable {
       return .bigint(number)
     case .date:
       if let text = json.string { return .date(milliseconds: try DateText.parse(text)) }
-      guard let number = json.integer else { throw FormError("expected milliseconds, found \(json.kind)") }
+      guard let number = json.integer else {
+        throw FormError("expected a date, either as text or as whole milliseconds since 1970, found \(json.kind)")
+      }
       return .date(milliseconds: number)
     case .bool:
       guard let value = json.bool else { throw FormError("expected true or false, found \(json.kind)") }

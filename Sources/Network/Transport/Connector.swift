@@ -136,10 +136,10 @@ public enum Connector {
   private static func reason(_ error: any Error) -> String {
     guard let error = error as? NIOConnectionError else { return TransportError.text(of: error) }
     if let attempt = error.connectionErrors.last {
-      if case .connectTimeout = attempt.error as? ChannelError { return "timed out" }
+      if case .connectTimeout = attempt.error as? ChannelError { return "no answer in time" }
       return TransportError.text(of: attempt.error)
     }
     if error.dnsAError != nil || error.dnsAAAAError != nil { return "no such host" }
-    return "the host has no address"
+    return "no address"
   }
 }

@@ -79,8 +79,8 @@ extension TransportError: CustomStringConvertible {
   /// The error as one line of text for people.
   public var description: String {
     switch self {
-    case .connectFailed(.dht, let reason): reason
-    case .connectTimeout(.dht, let time): "the DHT lookup of the server timed out after \(time) ms"
+    case .connectFailed(.dht, let reason): dhtFailure?.description ?? reason
+    case .connectTimeout(.dht, let time): "the server could not be found and reached through the DHT within \(time) ms"
     case .connectFailed(let address, let reason): "cannot connect to \(address): \(reason)"
     case .connectTimeout(let address, let time): "cannot connect to \(address): no answer within \(time) ms"
     case .listenFailed(let address, let reason): "cannot listen on \(address): \(reason)"

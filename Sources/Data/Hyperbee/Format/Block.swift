@@ -25,7 +25,7 @@ struct Block {
         }
       }
     } catch {
-      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "malformed tree node")
+      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "malformed node")
     }
     guard let index, let key else {
       throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "index or key is missing")

@@ -66,7 +66,8 @@ public struct Content {
 
   func blockMap() throws -> BlockMap {
     guard blob.blockLength <= BlockMap.blockLimit else {
-      throw DriveError.damagedBlockMap(reason: "it has \(blob.blockLength) blocks, more than \(BlockMap.blockLimit)")
+      throw DriveError.damagedBlockMap(
+        reason: "the list itself takes \(blob.blockLength) blocks, more than the limit of \(BlockMap.blockLimit)")
     }
     var map = BlockMap([])
     for index in blob.blocks { try map.add(decoding: log.block(at: index)) }

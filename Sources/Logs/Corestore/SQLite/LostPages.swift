@@ -60,7 +60,7 @@ struct LostPages {
     .corrupt(
       path: database.path + "-wal",
       detail:
-        "the disk has lost page \(frame): stop all programs that use the store, "
+        "the disk has lost page \(frame): stop all processes that use the store, "
         + "then start them again to continue with the undamaged part")
   }
 

@@ -188,7 +188,8 @@ extension SQLiteStorage {
           try database.execute("PRAGMA user_version = \(Schema.version)")
         } else if version < current {
           guard let step = steps[version] else {
-            throw .corrupt(path: database.path, detail: "schema version \(version) was never released")
+            throw .corrupt(
+              path: database.path, detail: "no release of hypertools has used its schema version \(version)")
           }
           try database.execute(step)
           try database.execute("PRAGMA user_version = \(version + 1)")

@@ -51,7 +51,7 @@ public final class SecretDirectory: SecretStore {
     let found = Glibc.read(descriptor, &bytes, bytes.count)
     guard found >= 0 else { throw failure("read", file, errno) }
     if let count, found != count {
-      throw StoreError.corrupt(path: file, detail: "a secret of \(count) bytes was expected")
+      throw StoreError.corrupt(path: file, detail: "the file must contain a secret of exactly \(count) bytes")
     }
     return Array(bytes[..<found])
   }

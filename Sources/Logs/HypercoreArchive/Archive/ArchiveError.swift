@@ -46,8 +46,9 @@ extension ArchiveError: CustomStringConvertible {
       "the log \(KeyIdentifier.encode(key)) was truncated, so its copies differ: this store has \(here.length) "
         + "blocks of fork \(here.fork), and the archive has \(archived.length) blocks of fork \(archived.fork)"
     case .unclear(let key, let here, let archived):
-      "cannot tell whether the archive continues the log \(KeyIdentifier.encode(key)): it lacks blocks between "
-        + "the log's length in this store (\(here.length)) and in the archive (\(archived.length))"
+      "cannot tell whether the archive continues the log \(KeyIdentifier.encode(key)), "
+        + "because the archive lacks blocks between the log's length in this store "
+        + "(\(here.length)) and its archived length (\(archived.length))"
     case .system(let path, let operation, let code): "cannot \(operation) \(path): error \(code)"
     }
   }

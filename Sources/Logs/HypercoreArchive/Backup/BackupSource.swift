@@ -28,7 +28,9 @@ struct BackupSource {
   }
 
   func read(_ body: (ArraySlice<UInt8>) throws -> Void) throws {
-    guard try reread(body) else { throw BackupError.unsound(detail: "\(file.name) has changed") }
+    guard try reread(body) else {
+      throw BackupError.unsound(detail: "\(file.name) changed while the backup was being made")
+    }
   }
 
   private static func read(_ path: String, _ body: (ArraySlice<UInt8>) throws -> Void) throws -> UInt64 {

@@ -181,7 +181,7 @@ public struct BackupWriter {
       // It has given the space of the unfinished copy back by now.
       guard Room.free(temporary) ?? .max < Self.copySize(ofStoreIn: directory) || !TemporaryFolder.hasSpace(temporary)
       else {
-        throw StoreError.corrupt(path: path, detail: "it cannot be copied")
+        throw StoreError.corrupt(path: path, detail: "SQLite cannot copy it, although there is enough free space")
       }
       throw BackupError.system(
         path: temporaryFolder, operation: "write a snapshot of the store into", code: ENOSPC)

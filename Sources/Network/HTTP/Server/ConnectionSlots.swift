@@ -86,7 +86,7 @@ final class ConnectionSlots: @unchecked Sendable {
   }
 
   private func refuse(_ request: Request) {
-    logger.notice("HTTP connection refused: too many requests are waiting")
+    logger.notice("HTTP connection refused: too many requests are in progress or waiting")
     request.connection.refuse(.busy)
   }
 

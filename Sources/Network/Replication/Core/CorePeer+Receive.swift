@@ -115,7 +115,9 @@ extension CorePeer {
 
   private func checkQueue() throws(ProtomuxError) {
     let limit = replicator.settings.maximumQueuedRequests
-    guard queue.count < limit else { throw .violation("the other side has more than \(limit) unanswered requests") }
+    guard queue.count < limit else {
+      throw .violation("the other side sent too many requests: more than \(limit) are waiting for an answer")
+    }
   }
 
   // MARK: Answers

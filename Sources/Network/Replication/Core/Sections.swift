@@ -71,7 +71,8 @@ struct Sections {
     case .request(let request):
       guard peer.sections.queue.count < 4 * inFlightLimit else {
         throw ProtomuxError.violation(
-          "the other side has more than \(4 * inFlightLimit) unanswered requests for ranges of blocks")
+          "the other side sent too many requests for ranges of blocks: more than "
+            + "\(4 * inFlightLimit) are waiting for an answer")
       }
       peer.sections.queue.append(request)
     case .section(let id, let blocks, let proof):

@@ -7,7 +7,7 @@ internal import HyperDHT
 /// one of these.
 public enum DHTFailure: String, Error, Sendable, CaseIterable {
   /// The program has chosen no DHT; see ``TransportLoop/dht``.
-  case noDHT = "cannot look up the key, because no DHT is configured"
+  case noDHT = "no DHT is chosen in which the key could be found"
   /// No node of the DHT answers.
   case noNodes = "no DHT node answers"
   /// The peer is not there, or does not know the DHT.
@@ -50,7 +50,7 @@ extension DHTFailure {
 
 extension DHTFailure: CustomStringConvertible {
   /// One line for people.
-  public var description: String { rawValue }
+  public var description: String { self == .noDHT ? "cannot look up the key, because no DHT is configured" : rawValue }
 }
 
 extension TransportError {
@@ -75,7 +75,8 @@ extension DHTFailure {
       "both sides may be behind NATs that choose random ports; open the "
         + "server's UDP port, or use TCP with KEY@HOST:PORT"
     case .refused: "look for the reason in the server's log messages"
-    case .otherVersion, .noStream: "a JavaScript server must use hyperdht 6; or connect over TCP with KEY@HOST:PORT"
+    case .otherVersion, .noStream:
+      "if the server runs JavaScript, check that it uses hyperdht 6, or connect over TCP with KEY@HOST:PORT"
     case .refusedByNodes: "check that the DHT nodes run a version that is compatible with this version of hypertools"
     }
   }

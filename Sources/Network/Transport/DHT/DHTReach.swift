@@ -37,7 +37,7 @@ package struct DHTReach: Hashable, Sendable {
         )
       case _ where address.host.isLoopback:
         (.local, "only from this machine, at UDP port \(port), since the DHT runs on loopback", nil)
-      case .checking: (.checking, "not known yet; at UDP port \(port)", nil)
+      case .checking: (.checking, "not known yet: still testing UDP port \(port)", nil)
       case .untested:
         (
           .untested, "not known: no DHT node on another machine can test UDP port \(port)",

@@ -209,7 +209,7 @@ package struct ModelRestoration {
   private func move(_ moves: [ModelOperation.Move]) throws {
     guard !moves.isEmpty, try !access.carryOut(.moveRefs(name: name, moves), name) else { return }
     throw BackupFailure(
-      .temporary, "the model \(name) was changed by another writer during the restore",
+      .temporary, "the model \(name) was changed by another write while it was being restored",
       hint: "run the same command again")
   }
 

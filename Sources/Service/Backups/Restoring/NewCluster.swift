@@ -56,8 +56,8 @@ package struct NewCluster {
     guard let found = try Completeness(store), found.hasRecords else {
       throw BackupFailure(
         .integrity, "the backup is missing records, because its node had not yet downloaded the whole view",
-        hint: "take another backup, or restore this backup without --new-cluster and "
-          + "let it connect to a node that has the missing records")
+        hint: "take another backup, or restore this backup without --new-cluster and connect "
+          + "the restored node to a node that has the missing records")
     }
     return found
   }

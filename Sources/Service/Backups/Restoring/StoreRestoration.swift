@@ -164,7 +164,7 @@ package struct StoreRestoration {
       "if any peer has more of the writer's log than the backup has, the next "
         + "write would fork the log and ruin it permanently",
       "run `registry-admin status --json` on every other node: the storedLength of "
-        + "\(name(log.key)) is the number of blocks that the node has",
+        + "\(name(log.key)) shows how many blocks of the writer's log that node has",
       "it is safer to restore with --as-writer, which creates a new node that replaces the old writer",
     ]
     guard let beyond else {

@@ -57,10 +57,10 @@ package final class SnapshotRun {
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
       let text =
-        "this database is new, but \(Folder.absolute(path)) contains snapshots of another database (\(other.origin))"
+        "this database is new, and \(Folder.absolute(path)) has the snapshots of another one (\(other.origin))"
       let remedy =
-        "if this node should have the records in those snapshots, restore them; otherwise move the snapshots "
-        + "away and back up again, or stop using the folder with `registry-admin backup --discontinue`"
+        "if this node should have those records, restore them; otherwise move those snapshots away and "
+        + "back up again, or give the folder up with `registry-admin backup --discontinue`"
       reporter.warning(text)
       reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
       entry.notice = text + ": " + remedy
@@ -115,10 +115,9 @@ package final class SnapshotRun {
       return nil
     }
     let text =
-      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots in "
-      + "\(path) are written to the file system under that mount point"
+      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots of \(path) go to the disk beneath"
     let remedy =
-      "mount the disk; if it is permanently gone, run `registry-admin backup --discontinue`, and then back up again"
+      "mount it; if it is gone for good, run `registry-admin backup --discontinue`, and back up again"
     reporter.warning(text)
     reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
     return text + ": " + remedy
