@@ -26,7 +26,7 @@ extension UnsafeWriteError: CustomStringConvertible {
       "the stores \(path) and \(other) share one database file through a link, and "
         + "using both would destroy the database; remove one of them"
     case .lostLog(let path, let name, _):
-      "the log \(name) may already have been written in a lost database, because the store's primary key is "
+      "the log \(name) may already have been written in a lost database, because the store's secret key is "
         + "older than the database of \(path); restore a backup, or fetch the log from peers first"
     }
   }

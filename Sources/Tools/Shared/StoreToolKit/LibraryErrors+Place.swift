@@ -34,7 +34,7 @@ extension UnsafeWriteError: ToolErrorConvertible {
       ToolError(
         .refused,
         "the log \(name) may already have been written in a lost database, because the "
-          + "store's primary key is older than the database of \(path)",
+          + "store's secret key is older than the database of \(path)",
         hints: [
           "restore a backup to a new folder; starting the log again would "
             + "fork it permanently if peers have its old blocks",
