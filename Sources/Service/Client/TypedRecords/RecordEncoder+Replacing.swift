@@ -59,7 +59,8 @@ extension RecordEncoder {
 
   private var loss: RecordError {
     RecordError(
-      "the stored items have fields that the Swift type lacks, and these fields cannot be matched to the new items",
+      "the update would lose data: the stored items have fields that the Swift type lacks, "
+        + "and it is unclear to which of the new items those fields belong",
       at: codingPath)
   }
 }

@@ -33,7 +33,8 @@ extension Definition {
   /// Refuses a new operation that no caller could reach.
   package func requireCallable(after previous: Definition?) throws(DescriptionError) {
     for name in programs.map(\.operation) where NodeMethod(rawValue: name) != nil && previous?.method(name) == nil {
-      throw DescriptionError(.invalid, "the operation \(name): the name is reserved for the built-in methods of a node")
+      throw DescriptionError(
+        .invalid, "an operation cannot be named \(name), because that name is reserved for a built-in method of a node")
     }
   }
 }

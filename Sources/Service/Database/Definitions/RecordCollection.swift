@@ -139,7 +139,10 @@ package final class RecordCollection: Sendable {
     for field in key where field.value(in: record).keySize == 0 { return ("\(name) has no \(field.path)", false) }
     for field in key + indexes.flatMap(\.key) {
       guard let size = field.value(in: record).keySize, size > Self.maximumKeySize else { continue }
-      return ("\(name)'s \(field.path) has \(size) bytes, but the limit is \(Self.maximumKeySize)", true)
+      return (
+        "field \(field.path) of the \(name) has \(size) bytes, but a field in a "
+          + "key or index is limited to \(Self.maximumKeySize)", true
+      )
     }
     return nil
   }

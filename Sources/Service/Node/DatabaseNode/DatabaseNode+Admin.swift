@@ -18,7 +18,11 @@ extension DatabaseNode {
   public func invite(lifetime: Duration = .seconds(86_400), votes: Bool = true) async throws -> String {
     guard lifetime >= .milliseconds(1), let milliseconds = UInt64(exactly: (lifetime / .milliseconds(1)).rounded()),
       milliseconds < 1 << 52
-    else { throw RPCError(.refused("The lifetime \(lifetime) is not valid for an invitation", .badRequest)) }
+    else {
+      throw RPCError(
+        .refused(
+          "The lifetime of an invitation must be at least 1 ms and less than 2^52 ms, not \(lifetime)", .badRequest))
+    }
     let token = Shared("")
     try await change("invite") { [host] batch in
       try batch.refreshMembers()

@@ -39,7 +39,7 @@ package enum Refounding {
     try node.base.storeChain()
     guard node.base.activeIndexers == [node.localKey] else {
       throw RegistryFailure.missingBlock(
-        "Cannot continue the registry from this backup, because the backup lacks blocks of the views")
+        "Cannot restore the registry from this backup, because the backup lacks some blocks of the registry's views")
     }
   }
 

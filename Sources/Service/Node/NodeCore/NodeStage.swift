@@ -49,8 +49,8 @@ package enum NodeStage: String, CaseIterable, Sendable {
     if hadOptions == true { return start + "`\(repeatingCommand)` starts it" }
     // No command may be offered that would run the node without its protections.
     if hadOptions == nil, self != .order, Self.hasOptions(Self.protectionsPath(in: directory)) == true {
-      return start + "its options are not recorded, so start it as you did before, with the protections that "
-        + "`registry-admin options` shows"
+      return start + "the stage's last options are not recorded, so start it with the command that you used "
+        + "before, including the protective options that `registry-admin options` shows"
     }
     return start + "`\(command)` starts it"
   }

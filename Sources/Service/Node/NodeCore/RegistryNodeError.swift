@@ -19,7 +19,7 @@ extension RegistryNodeError: CustomStringConvertible {
     case .otherRegistry(let expected, let found): "The store belongs to the registry \(found), not to \(expected)"
     case .notInitialized: "The store holds no registry"
     case .membersUnknown(let block, let length):
-      "The node is still downloading block \(block) of \(length) of the system log, which lists the members"
+      "The node is still downloading the system log, which lists the members (block \(block) of \(length) is missing)"
     case .alreadyRunning(let path, let processID):
       "Another node is running on this store" + (processID.map { " (process \($0))" } ?? "") + ": \(path) is locked"
     case .lock(let path, let code): "Cannot lock the file \(path): error \(code)"

@@ -41,6 +41,6 @@ struct PeerAnswer: Sendable {
   /// What it says instead, for people.
   func hint(_ key: Fixed32) -> String? {
     guard let status, status.viewKey != key else { return nil }
-    return "\(peer) says that the view of its registry has the key \(KeyIdentifier.encode(status.viewKey))"
+    return "\(peer) reports a different view key for its registry: \(KeyIdentifier.encode(status.viewKey))"
   }
 }

@@ -214,7 +214,9 @@ struct CommitHandler {
   /// which deployments may have pinned.
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
-      request.warn("the given message is ignored: squashing keeps the newest commit with its own message")
+      request.warn(
+        "the commit message in the request is ignored: squashing keeps the "
+          + "newest commit, and that commit keeps its message")
     }
     let access = try readerPool.access(for: request.caller)
     let registry = try access.read()

@@ -83,8 +83,8 @@ struct DownloadHandler {
     guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {
       throw HubError(
         412,
-        "cannot resume the download: \(path) may have changed at \(revision) since the "
-          + "download began; start again from \(address(of: file, name))"
+        "cannot resume the download: the file \(path) of the revision \(revision) may have changed "
+          + "since the download began; download it again from \(address(of: file, name))"
       )
     }
     // `Location` pins the version, so clients download and resume the same bytes even if the branch moves.

@@ -38,7 +38,7 @@ struct RefHandler {
     let body = try request.json(taking: ["startingPoint", "emptyBranch", "overwrite", "parentCommit"])
     let (start, expected) = (body["startingPoint"]?.string, try Self.parentCommit(in: body))
     guard start == nil || body["emptyBranch"] != true else {
-      throw HubError.bad("a starting point cannot be given together with emptyBranch")
+      throw HubError.bad("the fields startingPoint and emptyBranch cannot be combined")
     }
     try Self.check(ref: branch)
     func replaced(_ registry: SignedRegistry) throws -> VersionID? {
@@ -127,12 +127,12 @@ struct RefHandler {
     guard let former = try registry.notes.formerVersion(ofBranch: branch, of: name, cut: cut) else {
       throw HubError(
         409,
-        "this node does not know which version the branch \(branch) pointed to "
-          + "before; promote the version that you want instead")
+        "this node does not know the previous version of the branch \(branch); promote a specific version instead")
     }
     guard try registry.notes.standing(name, former)?.isFinished == true else {
       let fate = registry.findInTrash(name, "\(former)") == nil ? "was deleted" : "is in the trash"
-      throw HubError(409, "the branch \(branch) pointed to \(former.short) before, but that version \(fate)")
+      throw HubError(
+        409, "the branch \(branch) previously pointed to the version \(former.short), but that version \(fate)")
     }
     return (present.id, former)
   }

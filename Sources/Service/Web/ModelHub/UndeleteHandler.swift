@@ -28,7 +28,10 @@ struct UndeleteHandler {
     }
     let deletions = visible.filter { $0.names.allSatisfy(request.mayWrite) }
     guard !deletions.isEmpty else {
-      throw HubError(403, "the model of the deleted versions was renamed, and this token may not write to the new name")
+      throw HubError(
+        403,
+        "the deleted versions belong to a model that has been renamed, and "
+          + "this token may not write to the model's new name")
     }
     let undeletion = try plan(deletions, as: newName, signed)
     try request.transfer.checkWaiting()
@@ -42,8 +45,8 @@ struct UndeleteHandler {
     }
     if try access.read().hasTagsAgainstRule(undeletion.target) {
       request.warn(
-        "restored versions that the retention rule would delete again are now "
-          + "protected by a tag \(RetentionRule.tagPrefix)ID")
+        "the retention rule would delete some restored versions again, so each of them is "
+          + "now protected by a tag named \(RetentionRule.tagPrefix)ID")
     }
     let ids = try restored.flatMap { try signed.notes.standings(of: $0.item.place) }.map { JSON.string("\($0.id)") }
     request.answer([
@@ -79,9 +82,10 @@ struct UndeleteHandler {
         case .nameTaken(let name):
           "another model named \(name) now exists; toRepo names the new OWNER/NAME for the restored model"
         case .noModel(let name, nil):
-          "the versions were deleted individually, and there is no model \(name) to "
-            + "restore them into; toRepo must name a model that exists"
-        case .noModel(_, let model?): "the versions were deleted individually; restore their model \(model.text) first"
+          "only versions were deleted, not a whole model, and there is no model \(name) "
+            + "to restore them into; set toRepo to an existing model"
+        case .noModel(_, let model?):
+          "these versions were deleted separately from their model; restore the model \(model.text) first"
         }
       throw HubError(409, text)
     }

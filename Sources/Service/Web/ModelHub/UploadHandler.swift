@@ -131,7 +131,8 @@ struct UploadHandler {
     let declared = request.transfer.byteCount.map { UInt64($0) }
     guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
       throw HubError.bad(
-        "the request does not state the size of the file, or the parameter size differs from the length of the body")
+        "the size of the file is missing or inconsistent: send the parameter size or the "
+          + "header Content-Length; if you send both, they must be equal")
     }
     try uploads.receive(size, expected: Fixed32(sha256: hash), from: request.sender, request.transfer.read)
     request.answer([:])

@@ -17,7 +17,12 @@ enum Health {
   /// - Parameter withDetails: whether the client may see the texts, which name keys and paths.
   static func readiness(_ status: NodeStatus, needsReplicas: Bool, withDetails: Bool) -> HTTPResponse {
     let isFetching = needsReplicas && status.live?.awaitsReplicas == true
-    let fetch = isFetching ? [NodeWait(.files, "the replicas that its new store lacks")] : []
+    let fetch =
+      isFetching
+      ? [
+        NodeWait(
+          .files, "the files of models, which the node is still downloading because it started with an empty store")
+      ] : []
     return response((status.obstacles + fetch).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
   }
 

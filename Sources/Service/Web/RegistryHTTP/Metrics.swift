@@ -35,7 +35,8 @@ enum Metrics {
     add(status, to: &metrics)
     metrics.add("connections", "Open connections for RPC calls and log replication.", figures.connectionCount)
     metrics.add(
-      "calls_waiting", "Calls that wait for a command, for blocks or for another process.", figures.waitingCallCount)
+      "calls_waiting", "Calls that are waiting for an external command, for missing blocks or for another process.",
+      figures.waitingCallCount)
     let calls = figures.callCounts.sorted { ($0.key.method, $0.key.code) < ($1.key.method, $1.key.code) }
     metrics.add(
       "calls_total", "Answered calls.", calls.map { ([("method", $0.key.method), ("code", $0.key.code)], $0.value) })
@@ -117,7 +118,8 @@ enum Metrics {
       metrics.add("cluster_backup_age_seconds", "Age of the last good snapshot of any member.", age / 1_000)
     }
     metrics.add(
-      "grant_expiry_time_seconds", "For each name, when its next grant expires, or when its last grant expired.",
+      "grant_expiry_time_seconds",
+      "For each grant name, when the next of its grants expires, or, if all have expired, when the last one did.",
       status.grantExpiries.map { ([("name", $0.name)], $0.time / 1_000) })
     if let https = status.live?.https {
       metrics.add("tls_certificate_expiry_time_seconds", "When the certificate in use expires.", https.expiry / 1_000)

@@ -33,7 +33,8 @@ package struct ContentCheck {
   }
 
   package static func mismatch(_ file: FileList.File) -> UpstreamFailure {
-    .wrong("sent contents for \(file.path) that do not match its list of files; they were discarded")
+    .wrong(
+      "sent a file \(file.path) that does not match the size or hash in its list of files; the download was discarded")
   }
 
   /// Why the bytes of a file cannot be verified. Such a file is listed, but never fetched.

@@ -209,7 +209,7 @@ package final class Upstream: Sendable {
       isPart = head.status == 206 && head["content-range"]?.hasPrefix("bytes \(range.lowerBound)-") == true
       guard head.status == 200 || isPart else {
         if [400, 413, 416].contains(head.status), range.count > 256 << 10 { throw Interruption.tooLong }
-        throw curl.failure(head, about: file.path, of: snapshot.name)
+        throw curl.failure(head, about: "the file \(file.path)", of: snapshot.name)
       }
       let size = head[isPart ? "content-range" : "content-length"]?.split(separator: "/").last.flatMap { UInt64($0) }
       guard size ?? file.byteCount == file.byteCount else { throw Interruption.otherSize }

@@ -105,7 +105,7 @@ extension Curl {
       )
     default:
       .wrong(
-        subject + "answers with the status \(head.status) for \(thing) of \(id)"
+        subject + "answered with the HTTP status \(head.status) when asked for \(thing) of \(id)"
           + (head.status == 403 && words.isEmpty ? way : words))
     }
   }

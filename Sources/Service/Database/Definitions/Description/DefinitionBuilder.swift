@@ -101,7 +101,7 @@ struct DefinitionBuilder {
         var json = JSONObject([("requestType", type)])
         if let item = listed.firstIndex(where: { $0.name == name }).map({ listed.remove(at: $0) }) {
           guard verb == "delete" || item.json["requestType"] == type else {
-            throw description.wrong("its requestType must be \(type)", item)
+            throw description.wrong("requestType must be \(type), the type of the collection's records", item)
           }
           if item.has("replyType") {
             throw description.wrong("only an operation with a program can have a replyType", item, at: ["replyType"])

@@ -96,7 +96,8 @@ package struct Description {
     }
     guard let list = given.array, !list.isEmpty, lists.isDisjoint(with: object.keys) else {
       throw wrong(
-        "stages must be a non-empty list, and all types, collections, indexes and operations must be inside it",
+        "the field \"stages\" must be a non-empty list, and a schema with stages must define all "
+          + "its types, collections, indexes and operations inside the stages",
         at: ["stages"])
     }
     var places: [List: [ExactText: Int]] = [:]

@@ -75,7 +75,7 @@ struct DescriptionCheck {
   private func checkCommon(_ item: Description.Item, in namespace: String) throws(DescriptionError) {
     let isNamed = !item.has("namespace") || item.json["namespace"]?.string.map(Self.isName) == true
     guard isNamed, item.namespace != Definition.keyNamespace, item.list == .types || item.namespace == namespace else {
-      throw description.wrong("it must be in the namespace \(namespace)", item, at: ["namespace"])
+      throw description.wrong("the namespace must be \(namespace)", item, at: ["namespace"])
     }
     guard Self.isName(item.name) else {
       throw description.wrong("a name must have \(Self.nameRule)", item, at: ["name"])
@@ -135,7 +135,8 @@ struct DescriptionCheck {
     }
     let (type, isIndex) = (collection.json["schema"]?.string ?? "", item.list == .indexes)
     guard case .structure(let record)? = schema.types[type]?.kind else {
-      throw description.wrong("schema \(type) is not a type with fields", item, at: ["schema"])
+      throw description.wrong(
+        "the field \"schema\" must name a type that has fields, which \(type) is not", item, at: ["schema"])
     }
     guard item.json["key"]?["map"] == nil else {
       throw wrong("a key with a map function is not supported, because it needs code")

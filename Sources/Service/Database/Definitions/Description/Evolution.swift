@@ -83,7 +83,7 @@ package struct Evolution {
   ) {
     if old.compact != new.compact { problems.append("A struct cannot become or stop being compact: \(name)") }
     if old.flagsPosition != new.flagsPosition, old.flagsPosition >= 0 {
-      problems.append("The flags of a struct cannot move: \(name)")
+      problems.append("The flagsPosition of a struct cannot change: \(name)")
     }
     for (before, after) in zip(old.fields, new.fields) {
       if before.array ?? false != after.array ?? false || before.record ?? false != after.record ?? false
@@ -95,7 +95,8 @@ package struct Evolution {
     }
     for field in new.fields.dropFirst(old.fields.count) where field.required == true {
       warnings.append(
-        "\(name)/\(field.name) is required, so existing operations and requests would become unreadable")
+        "The new field \(name)/\(field.name) is required, so existing operations "
+          + "and requests, which lack it, would become unreadable")
     }
   }
 
@@ -125,7 +126,8 @@ package struct Evolution {
           problems.append("Key, collection or uniqueness of an index changed: \(entry.fullName)")
         }
         if before.deprecated == true, after.deprecated != true {
-          problems.append("A deprecated index lacks records, so it cannot be enabled again: \(entry.fullName)")
+          problems.append(
+            "A deprecated index cannot be enabled again, because it was not kept up to date: \(entry.fullName)")
         }
       default: problems.append("A collection cannot become an index, nor the reverse: \(entry.fullName)")
       }
@@ -138,12 +140,15 @@ package struct Evolution {
     }
     if old.hasVersionPrefix != new.hasVersionPrefix {
       problems.append(
-        "Existing records of \(name) would become unreadable: they carry no version, but new ones would")
+        "Existing records of \(name) would become unreadable: they are stored "
+          + "without a version number, but the new schema expects one")
     }
     let known = Set(exactly: old.indexes)
     let added = new.indexes.filter { !known.contains($0) }
     if !added.isEmpty, !isRunning {
-      warnings.append("\(added.joined(separator: ", ")) will hold only records of \(name) that are written from now on")
+      warnings.append(
+        "Existing records of \(name) will be missing from the new indexes "
+          + "(\(added.joined(separator: ", "))); only records written from now on are added")
     }
   }
 

@@ -48,7 +48,9 @@ struct JavaScriptCheck {
     case .array(let content), .record(_, let content): return order(content)
     case .structure(let structure):
       let first = structure.fields.firstIndex { $0.hasFlag || $0.inline == true }
-      guard structure.flagsPosition <= first ?? -1 else { return "flagsPosition must not be after the first flag" }
+      guard structure.flagsPosition <= first ?? -1 else {
+        return "flagsPosition must not be greater than the position of the first field that is optional or inline"
+      }
       for field in structure.fields {
         var needed = field.inline == true ? field.type : nil
         if case .alias? = types[field.type]?.kind {
@@ -58,7 +60,7 @@ struct JavaScriptCheck {
         if let flaw = needed.flatMap(order) { return "field \(field.name): \(flaw)" }
       }
       let hasOwnFlag = structure.fields.contains(where: \.hasFlag)
-      return first == nil || hasOwnFlag ? nil : "an inline field needs an optional field in the same type"
+      return first == nil || hasOwnFlag ? nil : "a type with an inline field must also have at least one optional field"
     case .enumeration, .external, .versioned: return nil
     }
   }

@@ -99,7 +99,7 @@ struct TypeCheck {
     if let other = given.first(where: { !kind.contains($0) }) {
       throw description.wrong(
         "\(other) cannot be combined with \(kind[0])", item, at: [other],
-        hint: other == "key" ? "the key of records is declared in their collection, not in their type" : nil)
+        hint: other == "key" ? "declare \"key\" in the collection, not in the type of its records" : nil)
     }
     switch kind[0] {
     case "fields": try checkFields(item)

@@ -88,8 +88,8 @@ extension Resolution {
     let conflict = try Self.id(members[Self.dismiss] ?? .null)
     guard let names = members["names"]?.array, conflict.isAbout(names) else {
       throw FormError(
-        "the field \"names\" does not match the id of the conflict; "
-          + "`ab-linearize conflicts --dismissals` prints valid dismissals")
+        "the field \"names\" and the conflict id do not belong to the same conflict; `ab-linearize "
+          + "conflicts --dismissals` prints valid requests to dismiss conflicts")
     }
     self.init(conflict: conflict, changes: [], names: names, writeID: nil)
   }
@@ -126,8 +126,8 @@ extension Resolution {
       let patched = try? patch.patching(read), (try? collection.bytes(patched) == collection.bytes(put.value)) == true
     else {
       throw FormError(
-        "applying this patch to ifUnchanged does not produce the given "
-          + "record; to send an edited record, remove asPatch")
+        "the patch in asPatch does not turn the record in ifUnchanged into the record to be "
+          + "written; if you have edited that record, remove the field asPatch")
     }
     return patch
   }

@@ -12,7 +12,9 @@ package enum RepairAdvice {
       case .laterWork: "the record was changed later, and repeating the lost write would erase that change"
       case .secondCreation: "two nodes have both created a record with this key; one of the records needs another key"
       case .unseenWork: "the write would overwrite changes that the node which accepted it had not seen"
-      case .unknownOutcome: "this node cannot tell whether the write had succeeded at the node that accepted it"
+      case .unknownOutcome:
+        "this node cannot tell whether the write first succeeded at the node "
+          + "that accepted it, before the logs were merged"
       case .doesNotFit:
         "the lost change cannot be applied to the current record: a condition fails, or a sum is out of range"
       case .alreadyThere: "the record already has the lost values"
@@ -20,12 +22,14 @@ package enum RepairAdvice {
         "a later lost write changed the same fields, and repairing that write restores the result of both"
       case .sentAgain: "the caller has already sent the write again"
       case .earlierRelease:
-        "the record has changed since, perhaps by a repair with an earlier release, which did not record repairs"
+        "the record was changed later, and may already be repaired: earlier "
+          + "releases of hypertools did not record their repairs"
       case .notAboutRecords:
         "a call of a program, or a change to a model or to the schema, cannot be repeated by a repair request"
       case .dropped: "the collection was dropped"
       case .modelWithVersions:
-        "the write would delete or create the entry of a model with versions; `hc-drive undelete NAME` brings a model back"
+        "repeating the write would delete or create a model that has versions; "
+          + "`hc-drive undelete NAME` restores a deleted model"
       }
     }
   }

@@ -22,7 +22,8 @@ extension ReplicaStatus {
       waits.append(
         NodeWait(
           .copies,
-          "more replicas of \(key.text), which has \(count) of \(holders.needed)\(others(short.count)): \(advice)"))
+          "more replicas of \(key.text) (which has \(count) of the "
+            + "\(holders.needed) required)\(others(short.count)): \(advice)"))
     }
     // An unversioned drive that no peer has is not reported as a wait.
     let open = replicas.queue.unfinished.compactMap { task -> String? in

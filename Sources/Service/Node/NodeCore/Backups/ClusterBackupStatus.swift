@@ -52,9 +52,9 @@ package struct ClusterBackupStatus: Sendable {
 
   var wait: NodeWait? {
     guard last.isOverdue(at: now) else { return nil }
-    let look = isScheduled == true ? "see the status of the member with --backup, " : ""
+    let look = isScheduled == true ? "check the status of the member that runs with --backup, " : ""
     return NodeWait(
-      .backup, "a backup of the cluster, which is overdue (last snapshot: \(ageText)): \(look)\(Self.remedy)")
+      .backup, "an overdue backup of the cluster (last snapshot: \(ageText)): \(look)\(Self.remedy)")
   }
 
   package var json: JSON {

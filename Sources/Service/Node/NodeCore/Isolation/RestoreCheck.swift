@@ -40,9 +40,9 @@ package final class RestoreCheck {
     else { return false }
     if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
       exchange.onNotice(
-        "Refused to send a peer a log from before the restore, because that would harm the cluster "
-          + "that made the backup; if that cluster is gone for good, start this node with --share "
-          + "\(KeyIdentifier.encode(source)) to send such logs to all peers",
+        "A peer asked for a log from before this cluster was restored. This node did not send the log, because "
+          + "that would harm the original cluster, which made the backup; if the original cluster is gone for "
+          + "good, start this node with --share \(KeyIdentifier.encode(source)) to send such logs to all peers",
         "unshared")
     }
     return true
@@ -77,8 +77,8 @@ package final class RestoreCheck {
       }
       return peer.report(
         .otherCluster,
-        "\(name) to disconnect: this cluster was restored from a backup, and the peer does not belong to "
-          + "it, so they exchange no data; if the restore was only a test, stop this node"
+        "\(name) to disconnect: this cluster was restored from a backup, and the peer does not belong to the "
+          + "restored cluster, so the two exchange no data; if the restore was only a test, stop this node"
           + (offer.state.isEmpty ? "; if the peer is a new node, add it by its local key" : ""),
         needsOperator: wasRemoved(peer))
     }

@@ -71,10 +71,10 @@ package struct MemberRefusal: Error {
       "\(name(key)) is the "
         + "\(isServer ? "server key" : "key used by the tools") of \(name(owner)), not the key of a writer"
     case .lastIndexerReplaced: "the last indexer cannot be replaced"
-    case .keepsVote: "\(name(key)) was once added with a vote, so it cannot replace a plain writer"
+    case .keepsVote: "\(name(key)) was once added as an indexer, so it cannot replace a plain writer, which has no vote"
     case .lockedOut(let indexers, _):
-      "signing may stop, because it needs indexers that send no heartbeats, "
-        + "and a private node cannot recognize these indexers: "
+      "signing may stop: in a private database, nodes would not recognize these "
+        + "indexers, which send no heartbeats but are needed for a majority: "
         + indexers.map(name).joined(separator: ", ")
     case .notAWriter: "\(name(key)) is not a writer"
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
@@ -112,12 +112,16 @@ package struct MemberRefusal: Error {
           ? "then run this command at a running node to which these indexers are connected"
           : "these connected peers send no heartbeats and have no permission: "
             + "\(strangers.map(text).joined(separator: ", "))",
-        "\(force) makes the change anyway; `registry-admin privacy public` undoes it, even without a majority",
+        "\(force) makes the database private anyway; `registry-admin privacy "
+          + "public` makes it public again, even without a majority",
       ]
     case .notAWriter: ["`registry-admin status` lists the writers"]
     case .alreadyLeaving: ["`registry-admin status` shows what the removal is waiting for"]
     case .votePending:
-      ["the pending vote cannot be withdrawn: start that node, and run this command again when it is an indexer"]
+      [
+        "start that node, wait until it has become an indexer, and run this "
+          + "command again; its vote cannot be removed before then"
+      ]
     case .viewDiffers:
       [
         "`registry-admin status` at that node shows the operation at which the views "
@@ -126,8 +130,8 @@ package struct MemberRefusal: Error {
     case .tooOld: ["upgrade that node first"]
     case .missingProgram:
       [
-        "run \(ProgramRequest.command) at that node, or, if the schema gives no sha256 for the "
-          + "program, copy the program into its store; the node reports it within seconds"
+        "run \(ProgramRequest.command) at that node, or, if the schema gives no sha256 for the program, copy "
+          + "the program into that node's store; the other members learn of the program within seconds"
       ]
     case .lastIndexer: ["add another indexer first"]
     case .tooMany(let excess): [excess.remedy]

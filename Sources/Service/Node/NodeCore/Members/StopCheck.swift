@@ -32,8 +32,8 @@ package struct StopCheck {
       case 1: "just 1 is"
       default: "just \(quorum.up.count) are"
       }
-    return "signing needs \(quorum.needed) of \(quorum.indexers.count) votes, and "
-      + "without this member \(certainVotes) known to be available"
+    return "signing needs \(quorum.needed) of \(quorum.indexers.count) indexers, and "
+      + "without this member, \(certainVotes) known to be available"
   }
 
   /// Whether a node is known to be able to vote after a member has stopped.

@@ -32,6 +32,7 @@ extension MembersInDoubt: CustomStringConvertible {
       KeyIdentifier.encode(member.key) + (member.name.map { " (\($0))" } ?? "")
     }
     return
-      "\(names.joined(separator: ", ")) may not support the operation \(operation), and would then stop on reading it"
+      "\(names.joined(separator: ", ")) may not support the operation \(operation), and a "
+      + "member stops when it reads an operation that it does not support"
   }
 }

@@ -74,7 +74,8 @@ struct MemberLiveness {
     let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
     return (status.isPrivate ? open : []).map {
       NodeWait(
-        .openMember, "\(name($0.key)) does not enforce that the registry is private: upgrade that node", from: [$0.key])
+        .openMember, "the registry is private, but \(name($0.key)) does not restrict access to it: upgrade that node",
+        from: [$0.key])
     }
   }
 

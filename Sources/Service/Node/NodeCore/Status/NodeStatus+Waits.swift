@@ -23,7 +23,10 @@ extension NodeStatus {
   func membershipWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
     guard let local = base.localKey, local != base.key else { return [] }
     if !isFounded {
-      return [NodeWait(.bootstrap, "the registry's first log, which no peer has sent yet", from: [base.key])]
+      return [
+        NodeWait(
+          .bootstrap, "the log of the node that created the registry; no peer has sent that log yet", from: [base.key])
+      ]
     }
     let own = base.writers.first(where: \.isLocal)
     if own?.isPendingIndexer == true {
@@ -119,7 +122,8 @@ extension NodeStatus {
       waits.append(NodeWait(.peer, "a peer" + live.missingPeer))
     }
     for peer in live?.peers ?? [] where peer.isForeign {
-      waits.append(NodeWait(.foreignPeer, "a peer of this registry instead of \(peer.name): \(NodeWait.foreignAdvice)"))
+      waits.append(
+        NodeWait(.foreignPeer, "a peer that belongs to this registry, unlike \(peer.name): \(NodeWait.foreignAdvice)"))
     }
     return waits
       + lateLogs.map { log in

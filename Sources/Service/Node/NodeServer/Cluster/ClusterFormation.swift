@@ -118,8 +118,8 @@ package final class ClusterFormation: RPCService {
       + replies.compactMap { address, reply in
         if reply.database != nil {
           return
-            "\(address) has a database, but is not a member of it; if no member is "
-            + "left, back up that node's store, and then empty the store"
+            "the store of the node at \(address) holds a database, but that node is not one of its members; if "
+            + "that database has no members left, back up the node's store, and then empty the store"
         }
         return reply.list == cluster.list ? nil : "\(address) has a different --cluster list: \(reply.list)"
       }

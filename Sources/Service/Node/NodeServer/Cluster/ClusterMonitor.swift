@@ -39,7 +39,8 @@ final class ClusterMonitor: @unchecked Sendable {
   private static let patienceMilliseconds: UInt64 = TimeScale.scaled(60_000)
   private static let otherSecretText = "uses a different --cluster-secret, or none"
   private static let foreignText =
-    "belongs to another cluster; empty the stores of the unwanted cluster, and its nodes will join the other cluster"
+    "belongs to another cluster; decide which cluster to keep, and empty the stores of the "
+    + "other cluster's nodes, so that they join the one that you keep"
 
   let cluster: NamedCluster
   /// The address of the cluster that leads to this node, once a probe has shown it.
@@ -109,7 +110,9 @@ final class ClusterMonitor: @unchecked Sendable {
     guard secretProblem == nil else {
       return [
         NodeWait(
-          .clusterSecret, "a valid --cluster-secret file, and adds no new node until then; see the node's log messages")
+          .clusterSecret,
+          "a valid --cluster-secret file; no new node is added until then, and the "
+            + "node's log messages say what is wrong with the file")
       ]
     }
     let members = Set(host.gate.roster.cards.compactMap(\.contact?.addresses.first))
@@ -236,7 +239,7 @@ final class ClusterMonitor: @unchecked Sendable {
     if finding == .otherSecret { return Self.otherSecretText }
     guard let reply = finding.reply, let theirs = reply.database else { return "" }
     if reply.process == cluster.process {
-      if let own, own != address { return "is an address of this node, and so is \(own)" }
+      if let own, own != address { return "and \(own) are both addresses of this node" }
       own = address
       guard exchange(&advertised, with: "\(address)") != advertised else { return "" }
       onAdvertise("\(address)")

@@ -50,7 +50,9 @@ final class LogScrubber: @unchecked Sendable {
   }
 
   func start() {
-    do { try WorkerThread.detach { [self] in run() } } catch { reporter.problem("cannot scrub the logs: \(error)") }
+    do { try WorkerThread.detach { [self] in run() } } catch {
+      reporter.problem("cannot check the logs for damage: \(error)")
+    }
   }
 
   func stop() { isRunning.withLock { ($0, store) = (false, nil) } }
@@ -95,7 +97,7 @@ final class LogScrubber: @unchecked Sendable {
       return round == nil ? Self.idleMicroseconds : Self.stepMicroseconds
     } catch {
       let isBusy = (error as? StoreError)?.category == .temporary
-      if !isBusy, !exchange(&hasFailed, with: true) { reporter.problem("cannot scrub the logs: \(error)") }
+      if !isBusy, !exchange(&hasFailed, with: true) { reporter.problem("cannot check the logs for damage: \(error)") }
       store = nil
       return 4 * Self.idleMicroseconds
     }

@@ -185,22 +185,24 @@ public final class NodeDriver {
     order?.divergence.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.adoption.onDeletion = { [unowned self] count in
       onNotice(
-        "Deleted \(counted(count, "old block")) of a view, because no peer "
-          + "has kept the hashes needed to verify such blocks", "history")
+        "Deleted \(counted(count, "old block")) of a view's history: old blocks cannot "
+          + "be verified without their hashes, which no peer has kept", "history")
     }
     replicator.onPeerBeforeCut = { [unowned self] stream in
       let peer = stream.remotePublicKey.map { "the peer \(KeyIdentifier.encode($0))" } ?? "a peer"
       onNotice(
-        "Cannot bring \(peer) up to date: its logs end before the oldest history that this node keeps. A "
-          + "hypertools node or tool catches up by itself; a JavaScript peer needs another peer or an empty storage",
+        "Cannot bring \(peer) up to date: the peer's logs end before the oldest history that this "
+          + "node keeps. If the peer runs hypertools, it catches up by itself; if it runs JavaScript, "
+          + "connect it to a node with more history, or empty its storage",
         "peer-before-cut")
     }
     replicator.onUnconnectedHead = { [unowned self] log, length in
       guard log.key == node.localKey else { return }
       onNotice(
-        "The peers have a longer copy of this node's log than the "
-          + "\(counted(length, "log entry", "log entries")) stored here, and lack the hashes to compare the "
-          + "two. The node adopts their copy. Any writes that it accepted since its store was rolled back are lost",
+        "This node's store was rolled back: the node's own log has "
+          + "\(counted(length, "log entry", "log entries")) here, but its peers have a longer copy, and lack the "
+          + "hashes to compare the two. The node adopts the peers' copy, so any writes that it accepted since the "
+          + "rollback are lost",
         "log-replaced")
     }
     order?.divergence.card = { [unowned self] in card(of: $0) }

@@ -55,7 +55,9 @@ extension RegistryService {
         .stateGone)
     }
     guard let records = try node.records.at(position.length) else {
-      throw FormError("this position is inside a transaction; begin from the current position (now)").inside("at")
+      throw FormError(
+        "the change feed cannot begin in the middle of a transaction; begin from the current position (now)"
+      ).inside("at")
     }
     guard try !node.records.hadPredecessor(of: collection, at: position.length) else {
       throw RegistryFailure.refused(

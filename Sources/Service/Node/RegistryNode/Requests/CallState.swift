@@ -61,7 +61,8 @@ package final class CallState: @unchecked Sendable {
     // A node that lacks its list of members still knows its own log.
     guard goal == nil, status.writers != nil || status.localKey != node.localKey else { return }
     guard status.baseKey == node.base.key, let writers = status.writers else {
-      throw .refused("The status in the request lists no writers of this registry", .badRequest)
+      throw .refused(
+        "The request must contain the status of a node of this registry, including the list of writers", .badRequest)
     }
     goal = SigningGoal(writers.filter { !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) })
     writer = status.localKey

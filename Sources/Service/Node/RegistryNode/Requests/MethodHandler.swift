@@ -72,9 +72,11 @@ enum MethodHandler: Sendable {
     switch operation {
     case .noteCopies: throw RegistryFailure.refused("Only a node can report its own replicas", .badRequest)
     case .redirect:
-      throw RegistryFailure.refused("Only a node, not a caller, can redirect the former names of a model", .badRequest)
+      throw RegistryFailure.refused(
+        "A caller cannot redirect the former names of a model; the nodes do that themselves", .badRequest)
     case .showMain:
-      throw RegistryFailure.refused("Only a node, not a caller, can create a drive for the branch main", .badRequest)
+      throw RegistryFailure.refused(
+        "A caller cannot create the drive for the branch main; the nodes do that themselves", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
     case .moveRefs(_, let moves):
       for move in moves where move.expected == nil {
@@ -83,7 +85,8 @@ enum MethodHandler: Sendable {
     case .asSeen(let seen):
       guard case .model(let inner)? = try? Definition.registry.carried(by: seen) else {
         throw RegistryFailure.refused(
-          "An as-seen operation from a caller must contain delete-version or rename-model", .badRequest)
+          "The operation as-seen must contain a delete-version or rename-model operation when a caller sends it",
+          .badRequest)
       }
       return try batch.append(inner, as: seen)
     case .deleteVersion, .renameModel, .undelete, .emptyTrash: break

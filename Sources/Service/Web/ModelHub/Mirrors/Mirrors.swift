@@ -127,7 +127,7 @@ final class Mirrors: Sendable {
   func upstreamRefs(of name: String, for request: HubRequest) throws -> (refs: [Upstream.Ref], isFresh: Bool) {
     let subject = "branches and tags of \(HubName.id(of: name)) may be missing"
     guard let upstream = readerPool.settings.upstream, try isAllowed(name, for: request) else {
-      request.warn("\(subject): this node is not configured to ask the upstream about that name")
+      request.warn("\(subject): this node is not configured to look up that repository at the upstream")
       return ([], false)
     }
     let (refs, failure) = try refCache.refs(of: name, upstream, waits: request.transfer.fields["X-Upstream-Age"] == nil)

@@ -108,7 +108,9 @@ struct RecordRequests: Sendable {
     answer.explain = {
       if change.kind == .patch { return JSONBody.isMergePatch(request) ? $0.ofMergePatch : $0 }
       guard FailureCode($0.code) == .conditionFailed else { return $0 }
-      return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write changed the \(form.name(key)) first")
+      return Refusal(
+        .preconditionFailed, "PRECONDITION_FAILED",
+        "the record \(form.name(key)) was changed by another write in the meantime")
     }
     return answer.step(call) { try isPut ? response(change.value, isAsStored: isKnown) : HTTPResponse(.noContent) }
   }
