@@ -29,7 +29,8 @@ struct AppendCommand: ParsableCommand {
 
   @Option(
     name: .customLong("from"),
-    help: ArgumentHelp("With --stream: only the blocks of this log or view.", valueName: "key or view"))
+    help: ArgumentHelp(
+      "With --stream: append only the blocks that come from this log or view.", valueName: "key or view"))
   var from: String?
 
   @Option(name: .customLong("limit"), help: ArgumentHelp("The maximum size of a record.", valueName: "size"))

@@ -15,8 +15,8 @@ struct CreateCommand: ParsableCommand {
   @Flag(
     name: .customLong("force"),
     help: """
-      Create the log even if the store has lost store.db and an earlier log may have had the same \
-      key. Safe only if no peer has more blocks of that log than this store.
+      Create the log even if the store's file store.db was lost, so that the new log may reuse the key of a \
+      lost log. This is safe only if no peer has more blocks of the lost log than this store.
       """
   )
   var isForced = false

@@ -65,7 +65,7 @@ struct DamageRemoval {
     for draft in repair.lostDrafts {
       parts.append(
         "\(isDryRun ? "would delete" : "deleted") the damaged draft "
-          + "\(SafeText.message(draft)) (unsigned blocks), which the node rebuilds"
+          + "\(SafeText.message(draft)) (a draft holds unsigned blocks, and the node rebuilds it)"
       )
     }
     return parts.isEmpty ? "nothing is damaged" : parts.joined(separator: "; ")

@@ -98,7 +98,9 @@ struct ProofCommand: ParsableCommand {
       throw bad("\(error)")
     }
     // The other members must agree with the proof.
-    if let seq = value["seq"]?.unsigned, seq != block.index { throw bad("it proves block \(block.index), not \(seq)") }
+    if let seq = value["seq"]?.unsigned, seq != block.index {
+      throw bad("it proves block \(block.index), but its field seq says block \(seq)")
+    }
     guard options.json else {
       try output.writeData(block.value, force: binary, hint: "or print it as text with --json")
       // To a file or pipe, write only the bytes of the block.

@@ -38,7 +38,8 @@ struct TruncateCommand: ParsableCommand {
       let before = target.length
       guard before == shown ?? before else {
         throw ToolError(
-          .temporary, "the log \(log.text) changed in the meantime, so nothing was deleted", hint: "try again")
+          .temporary, "the log \(log.text) changed while this command was running, so nothing was deleted",
+          hint: "try again")
       }
       guard length <= before else {
         throw ToolError(
@@ -61,8 +62,8 @@ struct TruncateCommand: ParsableCommand {
     try output.flush()
     if length == 0, before > 0 {
       Messages.hint(
-        "peers keep their old copies until you append a block, because a "
-          + "truncation to length 0 cannot be proven to them")
+        "peers keep their old copies of the log until you append a block, "
+          + "because they cannot verify a truncation to length 0")
     }
   }
 }

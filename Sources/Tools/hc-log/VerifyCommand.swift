@@ -50,8 +50,8 @@ struct VerifyCommand: ParsableCommand {
       throw ToolError(
         .integrity,
         "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "has" : "have") two conflicting histories",
-        hint: "the same writer ran on two copies of its store; if that writer is a node, give it an empty store, "
-          + "and run `registry-admin rotate` at another member, with the node's old key")
+        hint: "the log's writer ran on two copies of its store; if that writer is a node, give it an empty store, "
+          + "then run `registry-admin rotate` at another member to replace the node's old key")
     }
     throw ToolError(
       .integrity, "\(bad.count) of \(counted(logs.count, "log")) \(bad.count == 1 ? "is" : "are") damaged",

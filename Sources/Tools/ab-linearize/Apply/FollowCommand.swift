@@ -17,8 +17,8 @@ struct FollowCommand: ParsableCommand {
   @Option(
     name: .customLong("namespace"),
     help: ArgumentHelp(
-      "The store's namespace that holds the base; \"\" is the root. The default is "
-        + "\"base\", or the node's database if the store has no base there.",
+      "The namespace of the store that holds the base; \"\" is the root namespace. By default, the "
+        + "namespace \"base\" is used, or the node's database if that namespace holds no base.",
       valueName: "name"))
   var namespace: String?
 
@@ -45,7 +45,7 @@ struct FollowCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("optimistic"),
-    help: "Accept log entries from writers that are not members, if the apply program acknowledges them.")
+    help: "Accept log entries from writers that are not members, if the apply program approves them.")
   var optimistic = false
 
   @OptionGroup var voting: VotingOptions

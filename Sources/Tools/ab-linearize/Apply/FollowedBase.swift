@@ -107,7 +107,7 @@ final class FollowedBase {
       let name = String(decoding: text, as: UTF8.self)
       guard viewNames.containsExactly(name) else {
         throw ToolError(
-          .refused, "the base has a view named \(name), which this command was not told to build",
+          .refused, "the base has a view named \(name), but this command is not set up to build that view",
           hint:
             "all members of a base must build the same views: name the program with --apply, or the view with --view")
       }

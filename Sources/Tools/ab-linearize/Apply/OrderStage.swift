@@ -79,7 +79,7 @@ struct OrderStage {
     }
     guard let obstacle = base.obstacle else { return }
     throw ToolError(
-      .temporary, "the base waits for \(obstacle)",
+      .temporary, "the base is not up to date, because it is waiting for \(obstacle)",
       hint: "\(here: NodeStage.peers.command) connects the node to its peers")
   }
 

@@ -111,8 +111,8 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "--clock refers to log entry \(entry.seq + 1) of \(name), but that log has the "
-          + "length \(length); views will wait for the missing log entries"
+        "--clock refers to log entry \(entry.seq + 1) of the log \(name), whose length is only "
+          + "\(length); the new values will not appear in views until that log entry exists"
       )
     }
   }

@@ -16,8 +16,8 @@ struct ViewCommand: ParsableCommand {
   @Option(
     name: .customLong("output"),
     help: ArgumentHelp(
-      "A log with a stored view to start from, instead of computing the "
-        + "whole view; if repeated, the best match is used.", valueName: "log"))
+      "Start from the view stored in this log, instead of computing the whole view. If the "
+        + "option is repeated, the stored view that best matches the inputs is used.", valueName: "log"))
   var output: [LogReference] = []
 
   @Option(

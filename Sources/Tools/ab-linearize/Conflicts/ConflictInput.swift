@@ -98,8 +98,8 @@ struct ConflictInput {
         try stored?.unorderedWrites(after: state) ?? skipped.filter { $0.length > state.lengths[$0.key] ?? 0 }
       guard let first = unordered.first else { return }
       Messages.warning(
-        "the list leaves out \(counted(unordered.count, "log entry", "log entries")) that removed "
-          + "nodes wrote and that never entered the signed order (first: \(names(first)))")
+        "the list does not cover \(counted(unordered.count, "log entry", "log entries")) from removed "
+          + "nodes, which never became part of the signed order (first: \(names(first)))")
       return Messages.hint("\(here: "ab-linearize order --text") shows those log entries")
     }
     if since.viewLength > state.viewLength, gaps.ranges.isEmpty {

@@ -19,7 +19,8 @@ struct ConflictsCommand: ParsableCommand {
 
   @Option(
     name: .customLong("since"),
-    help: ArgumentHelp("List only conflicts after this position, or this length of the view.", valueName: "position"))
+    help: ArgumentHelp(
+      "List only conflicts after this position. A length of the view is also accepted.", valueName: "position"))
   var since: ConflictPosition?
 
   @Flag(name: .customLong("open"), help: "List only conflicts that nobody has repaired or dismissed.")

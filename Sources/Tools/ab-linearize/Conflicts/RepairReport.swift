@@ -33,8 +33,8 @@ enum RepairReport {
     left.warn(that: "needs a manual repair")
     guard !left.reasons.isEmpty else { return }
     Messages.hint(
-      "\(here: "ab-linearize conflicts --open") shows the values of these conflicts; once you have dealt "
-        + "with a conflict, close it by sending the request that --dismissals --id ID prints"
+      "\(here: "ab-linearize conflicts --open") shows the values in these conflicts; after a manual repair, "
+        + "close the conflict: print a request with --dismissals --id ID, and send that request with rpc-call"
     )
   }
 

@@ -24,8 +24,7 @@ struct CausalExplanationText {
     table.add("has seen", counted(item.clock.operations, "log entry", "log entries"))
     table.add(
       "its turn came",
-      "when \(counted(item.operations, "log entry was", "log entries were")) left: "
-        + "the order is built from its end")
+      "with \(counted(item.operations, "log entry", "log entries")) left to place; the order is built backwards")
     for (i, head) in item.heads.enumerated() {
       table.add(i == 0 ? "heads then" : "", names(head.node) + describe(head))
     }
@@ -36,7 +35,7 @@ struct CausalExplanationText {
   }
 
   private func describe(_ head: CausalExplanation.Head) -> String {
-    if let other = head.seenBy { return " waits: \(names(other)) has seen it" }
+    if let other = head.seenBy { return " was not eligible, because \(names(other)) has seen it" }
     guard let size = head.size else { return "" }
     return " has seen \(counted(size, "log entry", "log entries")) that no other head has seen"
   }
@@ -45,10 +44,10 @@ struct CausalExplanationText {
     switch item.reason {
     case .onlyCandidate: "it was the only head that no other head had seen"
     case .smallest(let next):
-      "it had seen the fewest such log entries (the runner-up had seen \(next)), and short branches come last"
+      "it had the shortest branch (the next shortest had the length \(next)), and short branches come last"
     case .smallerKey:
-      "it tied with other heads for the fewest such log entries, and its key is the smallest (tie-break)"
-    case .batch(let end): "\(names(end)), the last log entry of its batch, was taken, and a batch stays together"
+      "it tied with other heads for the shortest branch, and its writer's key is the smallest (tie-break)"
+    case .batch(let end): "its batch stays together, and the batch's last log entry, \(names(end)), was already placed"
     }
   }
 }

@@ -46,15 +46,16 @@ struct Causality {
     let apart = "neither this write nor \(first) had seen the other, "
     if history.entries.group(place) != history.entries.group(other) {
       return (
-        .earlierGroup, apart + "and the indexers agreed on \(first) first, as happens when \(node) is cut off or slow"
+        .earlierGroup,
+        apart + "and the indexers fixed the place of \(first) earlier, as happens when \(node) is cut off or slow"
       )
     }
     return earlier.key < later.key
       ? (.smallerKey, apart + "so the nodes' keys break the tie, and the key of \(names(earlier.key)) is smaller")
       : (
         .laterBranch,
-        apart + "and this write depends on a third node's log entry, which comes "
-          + "after \(first) because that node's key is larger"
+        apart + "but this write must follow a log entry of a third node, and that log entry "
+          + "comes after \(first) because the third node's key is larger"
       )
   }
 }

@@ -19,10 +19,12 @@ struct ExplanationText {
     if let outcome { table.add("outcome", outcome.text) }
     if item.batch > 1 {
       table.add(
-        "batch", "its atomic batch continues for \(counted(item.batch - 1, "more log entry", "more log entries"))")
+        "batch",
+        "it is followed by "
+          + "\(counted(item.batch - 1, "more log entry", "more log entries")) of the same atomic batch")
     }
     let kind = item.isVote ? "an indexer, so it is a vote" : "a writer, not an indexer"
-    if isKnown { table.add("written by", kind + (item.isMerge ? ", and joins branches of indexers" : "")) }
+    if isKnown { table.add("written by", kind + (item.isMerge ? "; it also merges branches that indexers wrote" : "")) }
     for (i, reference) in item.references.enumerated() {
       table.add(i == 0 ? "refers to" : "", describe(reference))
     }
@@ -40,7 +42,8 @@ struct ExplanationText {
 
   private func describe(_ reference: NodeExplanation.Reference) -> String {
     guard let index = reference.index else {
-      return "\(names(reference.node)), " + (reference.isIndexed ? "final before this order begins" : "not stored here")
+      return "\(names(reference.node)), "
+        + (reference.isIndexed ? "final, and older than the part of the order shown here" : "not stored here")
     }
     return "\(names(reference.node)) at place \(index)" + (reference.isIndexed ? ", final" : "")
   }
@@ -72,7 +75,7 @@ struct ExplanationText {
       table.add("final", "together with \(decided), which has seen this log entry")
     }
     if let merge = decision.merge {
-      table.add("through", "\(names(merge.node)), which joins the branches and is final itself")
+      table.add("through", "\(names(merge.node)), a final log entry that merges the branches")
       describe(merge, &table)
     } else {
       decision.nodes.forEach { describe($0, &table) }
@@ -90,7 +93,10 @@ struct ExplanationText {
     table.add("votes", "\(poll.votes.count) of \(poll.voters.count) for \(names(poll.node)), \(poll.majority) needed")
     for voter in poll.voters { table.add("", "\(names(voter.key)) " + describe(voter, poll)) }
     let more = poll.isNewerEverywhere ? "; all indexers have written something newer" : ""
-    table.add("quorum", "votes seen by \(poll.quorum.count), \(poll.majority) needed\(more)")
+    table.add(
+      "quorum",
+      "\(counted(poll.quorum.count, "indexer has", "indexers have")) seen a "
+        + "majority of the votes, \(poll.majority) needed\(more)")
   }
 
   private func describe(_ voter: Poll.Voter, _ poll: Poll) -> String {
@@ -118,7 +124,8 @@ struct ExplanationText {
     switch wait {
     case .link(let keys): "an indexer (\(names(keys))) to write a log entry that has seen this one"
     case .merge(let tails, let keys):
-      "an indexer (\(names(keys))) to join the branches of \(names(tails)), and then for votes on that join"
+      "an indexer (\(names(keys))) to write a log entry that merges the branches of "
+        + "\(names(tails)), and then for votes on that log entry"
     case .votes(let node, let keys, let needed):
       "\(counted(needed, "more vote")) for \(names(node)), from: \(names(keys))"
     case .quorum(let node, let keys, let needed):

@@ -25,7 +25,9 @@ struct RecordOptions: ParsableArguments {
     guard isGiven else { return nil }
     guard case .history(let history, _, let labels) = order, let definition = try labels.definition() else {
       throw ToolError(
-        .usage, "--record works only on the logs of a registry or another database, and not in the causal order")
+        .usage,
+        "--record works only on the logs of a database, and cannot be used "
+          + "with the causal order of a classic Autobase")
     }
     let record = try NamedRecord(words, collection: collection, in: definition)
     return try RecordWrites(record, history, labels, limit: limit ?? 10)

@@ -18,7 +18,8 @@ extension RecordWrites {
     if let doubt { return "unknown, since " + doubt }
     guard let winner else {
       return isWhole
-        ? "none: no write has changed the record" : "none here: the record is as it was before these logs begin"
+        ? "none: no write has changed the record"
+        : "none found: no write in the available part of the logs has changed the record"
     }
     return names(winner.node) + ", the last write that changed the record"
       + (writes.allSatisfy(isFinal) ? "" : "; the order can still change")

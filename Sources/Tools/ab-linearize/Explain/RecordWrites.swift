@@ -82,7 +82,7 @@ struct RecordWrites {
         let isSpared = write.seen != nil && record.change(in: write)?.kind == .delete && !states.after.isNull
         outcome.reason =
           isSpared
-          ? "the entry was not deleted, because the model has changes that the deleting node had not seen"
+          ? "the model's entry was not deleted, because the model has changes that the deleting node had not seen"
           : Self.unchanged
         if case .model(let operation) = write.operation, operation.kind == .moveRefs { outcome.reason = Self.onlyRefs }
         changes = false

@@ -38,7 +38,12 @@ struct GraphCommand: ParsableCommand {
       valueName: "n"))
   var limit: Int?
 
-  @Flag(name: .customLong("fold"), help: "Show only the main log entries, with a count of the others between them.")
+  @Flag(
+    name: .customLong("fold"),
+    help: """
+      Show an overview: only merges of long branches, each writer's first log entry, and \
+      the last final log entry. Other log entries are only counted.
+      """)
   var fold = false
 
   @Flag(name: .customLong("values"), help: "Show the beginning of each value.")

@@ -49,7 +49,8 @@ enum KnownIndexers {
       found.isUnknown
         ? "to get the members' order, include the system log among the logs, "
           + "or use --base with a store that holds the base"
-        : "these logs name other indexers; leave out --indexer to get the members' order")
+        : "the indexers recorded in these logs differ from those given with "
+          + "--indexer; leave out --indexer to get the members' order")
     return self
   }
 

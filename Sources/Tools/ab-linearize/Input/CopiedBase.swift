@@ -54,7 +54,7 @@ final class CopiedBase {
       guard let log = try open(key) else {
         guard key != self.key else {
           throw ToolError(
-            .negative, "the log of the base \(KeyIdentifier.encode(key)) is not stored here",
+            .negative, "the store lacks the log of the writer that created the base \(KeyIdentifier.encode(key))",
             hint:
               "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") fetches it from a peer"
           )

@@ -108,8 +108,10 @@ struct LateCopy {
   func warnOfStart() {
     guard order.systemLength > 0 else { return }
     Messages.warning(
-      "this copy lacks \(copied.hasGaps ? "older writes" : "older blocks of the system log"), so the order and "
-        + "its place numbers start at a later state (length \(order.systemLength) of the system log)")
+      "this copy of the base lacks "
+        + "\(copied.hasGaps ? "older writes" : "older blocks of the system log"), so the order "
+        + "omits the oldest log entries; places are counted from the point where the system log had the length "
+        + "\(order.systemLength)")
     Messages.hint(fetching)
     if !copied.hasGaps {
       Messages.hint(
@@ -121,8 +123,8 @@ struct LateCopy {
   func warnOfDoubts() throws {
     if !copied.systemKeys.all.contains(systemKey) {
       Messages.warning(
-        "the order is based on the system log "
-          + "\(KeyIdentifier.encode(systemKey)), although no stored log entry refers to that log")
+        "the order may differ from the order at the members: it is based on the system log "
+          + "\(KeyIdentifier.encode(systemKey)), to which no log entry in this store refers")
     }
     for key in try order.unplacedWriters() {
       Messages.warning(

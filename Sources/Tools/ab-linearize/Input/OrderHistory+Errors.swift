@@ -14,8 +14,8 @@ extension Autobase {
 func warnOfLateStart(at systemLength: UInt64) {
   guard systemLength > 0 else { return }
   Messages.warning(
-    "this store lacks the oldest writes, so the order and its place numbers start at "
-      + "a later state (length \(systemLength) of the system log)")
+    "this store lacks the oldest writes, so the order omits them; places are counted from "
+      + "the point where the system log had the length \(systemLength)")
 }
 
 extension OrderHistory {
@@ -23,7 +23,8 @@ extension OrderHistory {
     if isBeforeStart(node) {
       return ToolError(
         .negative,
-        "the log entry \(names(node)) is final, but its place is before the part of the order that is stored here",
+        "cannot show the place of the log entry \(names(node)): it is final, "
+          + "but this store lacks that older part of the order",
         hint: "a store that has the base's oldest log entries can show that place")
     }
     guard let gap = gaps.first(where: { $0.node.key == node.key && $0.node.length <= node.length }) else {
@@ -39,8 +40,8 @@ extension OrderHistory {
     guard let missing = gap.missing else {
       return ToolError(
         .negative,
-        "cannot place \(names(node)) in the order, because its log cannot "
-          + "be read from log entry \(gap.node.length) on",
+        "cannot place \(names(node)) in the order, because reading its "
+          + "writer's log stops at log entry \(gap.node.length)",
         hint: "that log entry is part of an incomplete atomic batch, or is not valid in this base")
     }
     return ToolError(

@@ -15,7 +15,7 @@ extension ViewError: ToolErrorConvertible {
         hint: "\(here: "hc-log replicate") fetches the rest of the batch from peers")
     case .notAnOutput(let key):
       ToolError(
-        .refused, "the log \(name(key)) contains data that is not a view",
+        .refused, "cannot store the view in the log \(name(key)), because that log already contains other data",
         hint: "give --local-output an unused name; this log was not changed")
     case .outputChanged(let key):
       ToolError(.temporary, "another process is writing to the log \(name(key))", hint: "wait until that process ends")

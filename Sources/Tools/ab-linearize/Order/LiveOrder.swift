@@ -103,8 +103,8 @@ final class LiveOrder {
     if members.hasOtherRule {
       throw ToolError(
         .incompatible,
-        "--live cannot follow this base, because its indexers were changed by "
-          + "an operation that hypertools databases do not use",
+        "--live cannot follow this base, because its application has changed the "
+          + "indexers with an operation that hypertools does not know",
         hint:
           "leave out --live to read the indexers from the system log, or keep the base up "
           + "to date with `ab-linearize follow` and its apply program"
@@ -170,11 +170,12 @@ extension LiveOrder {
       return "log entry \(node.length) of \(logs.text(node.key)) has not arrived"
     }
     if members == nil, let log = logs.inputs.first(where: \.lacksFirstBlock) {
-      return "block 0 of \(logs.text(log.key)) is not stored here; without --live, the order can begin at a later state"
+      return "block 0 of the log \(logs.text(log.key)) is not stored here; leave "
+        + "out --live to order only the newer log entries"
     }
     if members == nil, !logs.inputs.isEmpty {
-      return "cannot find the start of the base: exactly one log must begin with "
-        + "a log entry that refers to no other log entry"
+      return "cannot tell which writer created the base: expected exactly one log "
+        + "whose first log entry refers to no other log entry"
     }
     if let hole = members?.hole {
       return "block \(hole.index) of \(logs.text(hole.key)) is not stored here"

@@ -37,8 +37,8 @@ struct MoreWait {
   static func beginning(before systemLength: UInt64, base: Fixed32) -> MoreWait {
     MoreWait(
       name: "copy",
-      text: "the history before length \(systemLength) of the system log, which "
-        + "\(wholeCopy(base)) fetches from a peer that has it"
+      text: "the older history (up to length \(systemLength) of the system log); "
+        + "\(wholeCopy(base)) fetches it from a peer that has it"
     )
   }
 
@@ -47,7 +47,8 @@ struct MoreWait {
     MoreWait(
       name: "copy",
       text:
-        "a signed state with all final log entries, which \(wholeCopy(base)) fetches once the indexers have signed it")
+        "a signed state that includes all final log entries; once the indexers "
+        + "have signed such a state, \(wholeCopy(base)) fetches it")
   }
 
   private static func wholeCopy(_ base: Fixed32) -> String {

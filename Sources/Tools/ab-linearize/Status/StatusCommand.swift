@@ -49,7 +49,9 @@ struct StatusCommand: ParsableCommand {
     guard let store = opened?.store, opened?.isKept == true else {
       if waitIndexed || waitSynced {
         throw ToolError(
-          .usage, "cannot wait, because this store has only copies of the base's logs, and nothing here applies them",
+          .usage,
+          "cannot wait for the base, because this store only holds copies "
+            + "of its logs, and no process is applying them",
           hint: "run \(here: "ab-linearize follow --base KEY") to keep the base up to date in this store")
       }
       let logs = try OpenLogs(sources, in: opened?.store)

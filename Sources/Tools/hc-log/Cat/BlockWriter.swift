@@ -88,8 +88,8 @@ final class BlockWriter {
     guard !hasWarned else { return }
     hasWarned = true
     Messages.warning(
-      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), which "
-        + "also separates the blocks in the output; later blocks may contain one, too")
+      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), so it looks "
+        + "like several blocks in the output; this warning is not repeated for later blocks")
     Messages.hint("use --length-prefixed or --json to keep the blocks apart")
   }
 }

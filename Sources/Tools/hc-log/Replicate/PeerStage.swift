@@ -12,7 +12,10 @@ struct PeerStage: ParsableArguments {
   @Flag(
     name: .customLong("base"),
     help:
-      "With --live: run as the stage of a node that exchanges logs with its peers. The options below require --base.")
+      """
+      With --live: run as the \"peers\" stage of a node, which exchanges logs \
+      with other nodes. The options below require --base.
+      """)
   var isChosen = false
 
   @OptionGroup var node: NodeOptions

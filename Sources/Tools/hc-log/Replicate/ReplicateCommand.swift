@@ -107,7 +107,9 @@ struct ReplicateCommand: ParsableCommand {
       throw ValidationError("--stdio cannot be combined with --listen or --connect")
     }
     if looksForPeers, isWhole {
-      throw ValidationError("give --listen, --connect or --stdio, or name a log to look up its peers in a DHT")
+      throw ValidationError(
+        "no peers were given: pass --listen, --connect or --stdio, or name a "
+          + "log so that its peers can be looked up in a DHT")
     }
     if initiator, !stdio { throw ValidationError("--initiator needs --stdio") }
   }
@@ -120,7 +122,8 @@ struct ReplicateCommand: ParsableCommand {
   func run() throws {
     if stage.isChosen { return try stage.run(self) }
     if looksForPeers, try live ? !dht.serverNodes().isChosen : dht.nodes().isEmpty {
-      throw ToolError.noDHT("give --listen, --connect or --stdio, or a DHT in which to look up the peers of the logs")
+      throw ToolError.noDHT(
+        "no peers were given: pass --listen, --connect or --stdio, or configure a DHT in which to look up peers")
     }
     // With --live, ignore the timeout in the settings: it is meant for single calls and may be too short for peers.
     let time = try live ? timeout?.milliseconds ?? 30_000 : Settings.timeoutMilliseconds(timeout)

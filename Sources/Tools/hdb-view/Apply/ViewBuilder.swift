@@ -123,8 +123,8 @@ final class ViewBuilder {
     {
       throw ToolError(
         .integrity, "the input lacks the first log entries of the base, and has no signed state to start from instead",
-        hint: "use `ab-linearize order` from this version of hypertools, which prints the "
-          + "signed state once its store holds all of that state")
+        hint: "produce the input with `ab-linearize order` from this version of "
+          + "hypertools, on a store that holds a complete signed state")
     }
     let place = position ?? 0
     if let index = node.index, index != place {
@@ -151,7 +151,7 @@ final class ViewBuilder {
     else {
       throw ToolError(
         .integrity,
-        "the order of the input has changed from place \(length) on, although those places were already final",
+        "the input reorders log entries that were already final, beginning at place \(length)",
         hint: "apply the whole output of `ab-linearize order` to a new log")
     }
     (state, hasOldEnd, position, hasEnd) = (target, true, length, isLive)
@@ -215,7 +215,8 @@ final class ViewBuilder {
     guard ahead.first?.nodes != 0 else {
       throw ToolError(
         .usage,
-        "the input begins at place \(index), and lacks the signed state from which the log \(logName) was built",
+        "cannot continue the view in the log \(logName): the view was started from a signed "
+          + "state, but the input omits that state and begins at place \(index)",
         hint: "pipe in the whole output of `ab-linearize order`")
     }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
@@ -224,8 +225,10 @@ final class ViewBuilder {
         ? "the view is being rebuilt"
         : "the view was built from \(counted(ahead.last?.nodes ?? 0, "log entry", "log entries"))"
       throw ToolError(
-        .usage, "the input begins at place \(index), but the view has no saved state at that place to continue from",
-        hint: "\(held); input that begins with the first log entry always works")
+        .usage,
+        "cannot continue the view from place \(index), where the input begins, "
+          + "because no state of the view was saved at that place",
+        hint: "\(held); pipe in the whole output of `ab-linearize order`, from the first log entry")
     }
     state = found
     ahead = ahead.drop { $0.nodes <= index }

@@ -35,7 +35,9 @@ struct ApplyCommand: ParsableCommand {
   func validate() throws {
     if log.isEmpty { throw ValidationError("--log needs the name of a log") }
     if answer, file != "-" || log != RegistryView.name || options.json || stream.frames {
-      throw ValidationError("--answer writes no log, so it cannot be combined with a file, --log, --json or --frames")
+      throw ValidationError(
+        "--answer cannot be combined with an input file, --log, --json or --frames, "
+          + "because it only exchanges messages with `ab-linearize follow`")
     }
   }
 
@@ -140,9 +142,10 @@ struct ApplyCommand: ParsableCommand {
     let counts = builder.rule.counts
     let ignored = counts.filter { $0.key != .applied }.sorted { $0.key.rawValue < $1.key.rawValue }
     Messages.note(
-      "applied \(builder.applied) of \(counted(builder.state.nodes, "log entry", "log entries")), "
-        + "\(counted(counts[.applied] ?? 0, "operation")); "
-        + "\(log) has \(counted(head.length, "block")), tree hash \(head.rootHash)")
+      "applied \(builder.applied) of "
+        + "\(counted(builder.state.nodes, "log entry", "log entries")), "
+        + "\(counted(counts[.applied] ?? 0, "operation")); the log \(log) has \(counted(head.length, "block")), "
+        + "tree hash \(head.rootHash)")
     for (outcome, count) in ignored { Messages.warning("ignored \(counted(count, "operation")): \(outcome.text)") }
     guard options.json || stream.frames else { return }
     let writer = try StreamWriter(stream)

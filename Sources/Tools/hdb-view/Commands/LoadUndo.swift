@@ -125,15 +125,16 @@ struct LoadUndo {
       Messages.warning("\(text(counted(records.count(where: kind), "record"))) (first: \(SafeText.line(first.name)))")
     }
     warn(of: \.isRewritten) {
-      "the undo skips \($0) that a later write has set to the same value as the load did"
+      "the undo skips \($0), because a later write has stored the same value as the load"
         + (load.nodeCount > 1 ? "; that write may be the load's own retry at another node" : "")
     }
     warn(of: { $0.isInterleaved && !$0.isRewritten }) {
-      "other callers wrote \($0) between two writes of the load; only the load's writes after theirs are undone"
+      "the load wrote \($0) both before and after another caller did; the undo restores "
+        + "the other caller's value, not the value from before the load"
     }
     warn(of: { $0.isRestored && $0.isToBeUndone }) {
-      "the undo includes \($0) that somebody changed after the load and then changed back; unless "
-        + "that was the undo of a later load, this undo erases that person's write"
+      "after the load, another caller changed \($0), and a later write restored the load's value; the undo "
+        + "erases that later write too, which is harmless if that write only undid a later load"
     }
     guard load.nodeCount > 1 else { return }
     Messages.warning(

@@ -39,7 +39,7 @@ struct CaughtUpNode {
     if isUnconfirmed { Messages.warning("this node's state may be stale: \(FreshRead.Obstacle.unsupported.rawValue)") }
     guard silentCount > 0 else { return }
     Messages.warning(
-      "\(counted(silentCount, "member is", "members are")) silent; if a caller has written the same values as "
-        + "the load at a silent member, the undo may erase that write, which has not arrived here yet")
+      "\(counted(silentCount, "member is", "members are")) silent, so recent writes may be missing here; if "
+        + "a missing write stored the same value as the load, the undo may erase that write")
   }
 }

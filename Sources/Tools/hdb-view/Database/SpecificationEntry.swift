@@ -58,7 +58,7 @@ struct SpecificationEntry {
     var result = start
     while !given.isEmpty {
       guard result.count < key.count else {
-        throw misfit("too many values for the key of \(name): no key field is left for \(given[0].text)")
+        throw misfit("too many values for the key of \(name): the value \(given[0].text) is extra")
       }
       let field = key[result.count]
       guard
@@ -66,7 +66,9 @@ struct SpecificationEntry {
           $0.name == nil || $0.name.map { ExactText($0) } == field.path.map { ExactText($0) }
         })
       else {
-        throw misfit("\(field.path ?? "a value") must be given too, because it comes earlier in the key of \(name)")
+        throw misfit(
+          "a value is missing for \(field.path ?? "an earlier field"): in the key of \(name), "
+            + "a field can be given only together with all fields before it")
       }
       result.append((field, try types.value(given.remove(at: next).text, field.type, field.path ?? name)))
     }

@@ -12,7 +12,9 @@ struct UnknownSchema: ToolErrorConvertible {
     ToolError(
       .usage, Self.cause,
       hints: [
-        Self.naming, "to see the raw keys and values, run the subcommand scan with the same options for the view",
+        Self.naming,
+        "to see the raw keys and values, run `hdb-view scan`, and select the "
+          + "view with the same options as in this command",
       ])
   }
 

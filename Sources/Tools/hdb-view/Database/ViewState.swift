@@ -72,8 +72,8 @@ struct ViewState {
   func givenUp(_ length: UInt64) -> ToolError {
     ToolError(
       .negative,
-      "the history at view length \(length) was removed by compaction; changes are available "
-        + "from block \(cut.start) on, and past states from length \(cut.state) on",
+      "compaction has deleted the history at view length \(length); the oldest available change is in "
+        + "block \(cut.start), and the oldest available state is at length \(cut.state)",
       hint: "another node, or an earlier backup, may still have that history")
   }
 
@@ -81,8 +81,7 @@ struct ViewState {
   func warnOfCut(from start: UInt64) {
     guard start < cut.start else { return }
     Messages.warning(
-      "the history before block \(cut.start) was compacted, so only the "
-        + "last change of each record is kept from that time")
+      "the history before block \(cut.start) is incomplete: compaction has kept only the last change of each record")
   }
 
   /// - Parameter model: whose versions to show, if not those of all.

@@ -7,7 +7,8 @@ import TransportToolKit
 struct ViewOptions: ParsableArguments {
   @Option(
     name: .customLong("view"),
-    help: ArgumentHelp("The log that holds the database (default: the registry's view).", valueName: "name|key"))
+    help: ArgumentHelp(
+      "The log that holds the records (default: the view of the store's database).", valueName: "name|key"))
   var view: LogReference?
 
   @Option(
@@ -25,7 +26,9 @@ struct ViewOptions: ParsableArguments {
   }
 
   func validate() throws {
-    if registry != nil, view != nil { throw ValidationError("--base finds the view by itself, so leave out --view") }
+    if registry != nil, view != nil {
+      throw ValidationError("--base and --view cannot be combined, because the base key already determines the view")
+    }
     try hyperschema.validate(folder: spec, option: "--spec")
   }
 }

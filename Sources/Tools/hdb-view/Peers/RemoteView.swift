@@ -99,8 +99,8 @@ final class RemoteView {
         return .proven(registry)
       }
       Messages.warning(
-        "no peer confirms that this is the view's current key; if the indexers have "
-          + "changed, the view has a new key and these records are stale"
+        "these records may be stale: a view gets a new key when the indexers change, and "
+          + "no peer has confirmed that this view's key is still current"
       )
       for hint in hints { Messages.hint(hint) }
       return .named(view)
@@ -163,7 +163,9 @@ final class RemoteView {
     }
     guard length >= exchange(&leastLength, with: 0) else {
       throw ToolError(
-        .temporary, "the nodes returned a stale view, older than the state that one of them has already confirmed")
+        .temporary,
+        "the fresh read failed: the view fetched from the nodes is older than "
+          + "the latest signed state that a node has reported")
     }
     let view = view
     cipher = try cipher ?? view.flatMap { try encryption.cipher($0.manifest()) }
@@ -188,7 +190,9 @@ final class RemoteView {
       if keptBlocks == nil {
         let bee = Hyperbee(log)
         guard try bee.endsBatch(at: cut.state) else {
-          throw ToolError(.incompatible, "a node reports an invalid compaction point, in the middle of a transaction")
+          throw ToolError(
+            .incompatible,
+            "a node reports that the view was compacted at a length in the middle of a transaction, which is invalid")
         }
         var (entries, found) = (try bee.at(cut.state).range(KeyRange()), Set<UInt64>())
         while let entry = try entries.next() { found.insert(entry.sequence) }

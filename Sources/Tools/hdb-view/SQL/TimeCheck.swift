@@ -77,8 +77,8 @@ struct TimeCheck {
     case .agrees: return
     case .disagrees:
       Messages.warning(
-        "the result may be wrong: an expression compared times as text, and "
-          + "comparing them as times gives a different result")
+        "the result may be wrong: an expression in the statement compares times as "
+          + "text, and a chronological comparison gives a different result")
     case .unfinished(let reason):
       Messages.warning("could not check whether an expression wrongly compares times as text: \(reason)")
     }
@@ -96,7 +96,9 @@ struct TimeCheck {
       while let row = try twin.statement.nextRow() { Self.add(row, to: &other) }
     } catch {
       let message = (error as? ToolError)?.message ?? "\(error)"
-      return .unfinished(reason: twin.limit.isExceeded ? "the check takes far longer than the statement" : message)
+      return .unfinished(
+        reason: twin.limit.isExceeded
+          ? "the check was stopped, because it took far longer than the SQL statement itself" : message)
     }
     // The answers also differ by `random()` or by the clock, which alone is no reason to warn.
     return collation.hasDifferedFromBytes && other.finalize() != answer.finalize() ? .disagrees : .agrees
