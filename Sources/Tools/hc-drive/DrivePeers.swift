@@ -103,7 +103,7 @@ final class DrivePeers {
       if mayHelp, policy != .head, try borrow(log, policy, text, byteCount: byteCount) { return }
       guard error.status == .negative, let pinned, pinned.hasCopies, pin(of: log)?.fork == log.fork else { throw error }
       throw ToolError(
-        .temporary, "the reachable nodes lack some files of \(pinned.text); other nodes have those files",
+        .temporary, "some files of \(pinned.text) are stored only on nodes that cannot be reached",
         hint: "\(here: "hc-drive versions") shows which nodes have the version")
     }
   }
@@ -153,7 +153,7 @@ final class DrivePeers {
       // The peers only see that this side asks for nothing more.
       if let shortage = Room.shortage(storeDirectory) {
         throw ToolError(
-          .localIO, "the disk of \(storeDirectory) is full: \(shortage)", hint: Self.continuation)
+          .localIO, "the disk that holds \(storeDirectory) is full: \(shortage)", hint: Self.continuation)
       }
       // The next part would wait for the same peers again.
       if !job.dials.hasConnection { failure = error }

@@ -29,10 +29,10 @@ extension OpenDrive {
     if try store.mayLackOwnBlocks(), let version = try drive.lastVersionWithContents() {
       throw ToolError(
         .refused,
-        "cannot write to the drive \(text): this store lacks the newest contents that the drive "
-          + "lists, so a write would fork the drive's history and ruin it permanently",
+        "cannot write to the drive \(text): this store lacks the contents of the drive's newest files, "
+          + "so a write would fork the drive's history and ruin the drive permanently",
         hints: [
-          "`\(fetching)` fetches the true length of the contents from a peer that has read the newest files",
+          "to make the drive writable again, run `\(fetching)` with a peer that has read the drive's newest files",
           "if no peer has those contents, `hc-log truncate\(guardian.option) "
             + "\(try guardian.word(for: drive.log)) \(version)` drops the versions that need them",
         ])

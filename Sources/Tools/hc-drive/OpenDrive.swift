@@ -54,8 +54,8 @@ struct OpenDrive {
     let pinned = ignoresPin || version != nil ? nil : model?.pinned
     if version != nil, let pinned = model?.pinned {
       Messages.warning(
-        "the files are not checked against a signed version, because --at "
-          + "selects a state of the drive instead of \(pinned.text)")
+        "the files are not checked against the signed version \(pinned.text), because "
+          + "--at selects a version of the underlying drive instead")
     }
     let searches = try peers?.searches(for: reference) == true || peers?.searchesLostEnd(of: key, options) == true
     let member =

@@ -64,8 +64,10 @@ final class ServedDrives {
     }
     // A server that this one has dialled only offers what it has.
     if stream.role == .responder, let peer = stream.remotePublicKey {
-      let what = drive.map { "the drive \(KeyIdentifier.encode($0.list)), which" } ?? "a drive that"
-      refusals.warn("refused the peer \(KeyIdentifier.encode(peer)): it asked for \(what) is not served here")
+      let reason =
+        drive.map { "it asked for the drive \(KeyIdentifier.encode($0.list)), which is not served here" }
+        ?? "it asked for a drive that is not served here"
+      refusals.warn("refused the peer \(KeyIdentifier.encode(peer)): \(reason)")
     }
     return false
   }

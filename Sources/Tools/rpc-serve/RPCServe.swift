@@ -59,7 +59,7 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("key-file"),
     help: ArgumentHelp(
-      "Serve only shell commands, without a store, and use the server's secret key in this file.", valueName: "file"))
+      "Run without a store, and serve only shell commands. The file holds the server's secret key.", valueName: "file"))
   var keyFile: String?
 
   @Option(
@@ -101,18 +101,21 @@ struct RPCServe: ToolCommand {
 
   @Flag(
     name: .customLong("joins"),
-    help: ArgumentHelp("With --check: the store will join by an invitation, which may name a DHT.", visibility: .hidden)
+    help: ArgumentHelp(
+      "With --check: assume that the node will join with an invitation, which may name a DHT.", visibility: .hidden)
   )
   var joins = false
 
   @Flag(
     name: .customLong("founds-private"),
-    help: ArgumentHelp("With --check: the store will have a private database.", visibility: .hidden))
+    help: ArgumentHelp("With --check: assume that the node will create a private database.", visibility: .hidden))
   var foundsPrivate = false
 
   @Flag(
     name: .customLong("before-start"),
-    help: ArgumentHelp("With --check: if the store has no database yet, also try the addresses.", visibility: .hidden))
+    help: ArgumentHelp(
+      "With --check: if the store has no database yet, also test that the node can listen on its addresses.",
+      visibility: .hidden))
   var precedesStart = false
 
   @OptionGroup var readiness: ReadinessOptions
@@ -274,8 +277,8 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; if this "
-    + "node is new, start it on a local address before you make the grant"
+    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; if this node is new, "
+    + "first start it on a local address such as 127.0.0.1, and then run that command"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {

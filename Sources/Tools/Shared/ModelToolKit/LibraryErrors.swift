@@ -108,7 +108,8 @@ extension ModelFailure: ToolErrorConvertible {
     case .unconfirmed(let waits):
       ToolError(
         .temporary,
-        "nothing was changed, because the node is still waiting for a majority of the indexers to confirm its state",
+        "nothing was changed, because a majority of the indexers has not "
+          + "yet confirmed that the node's data is current",
         hints: waits)
     case .missingBlock(let index, let isNodeRunning):
       ToolError(
@@ -153,8 +154,8 @@ extension ModelFailure: ToolErrorConvertible {
         + "`registry-admin status` on that member for details"
       return ToolError(
         .temporary,
-        "\(name) has only \(reply.holders.count) of \(counted(reply.needed, "required replica")), "
-          + "and is waiting for \(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
+        "\(name) has only \(reply.holders.count) of \(counted(reply.needed, "required replica")), and is "
+          + "waiting for a replica at \(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
     }
   }
 }

@@ -19,7 +19,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("allow-write"),
     help: ArgumentHelp(
-      "Let this caller key write; callers without a permission then cannot write; repeatable.", valueName: "key"))
+      "Let the caller with this key write; repeatable. Once this option is "
+        + "given, only callers with a permission can write.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
@@ -45,7 +46,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("share"),
     help: ArgumentHelp(
-      "Also serve this log to peers that know its key; repeatable. The word all shares every log.", valueName: "log"))
+      "Also serve this log to peers that know its key; repeatable. Pass --share all to serve every log.",
+      valueName: "log"))
   var shared: [LogReference] = []
 
   @Flag(
@@ -56,8 +58,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("keep"),
     help: ArgumentHelp(
-      "With --drives: the disk space for model files, such as 200G. Replicas "
-        + "that are needed for a majority may exceed this limit.",
+      "With --drives: the disk space for model files, such as 200G. The node exceeds "
+        + "this limit if a version needs its replica to reach a majority.",
       valueName: "size")
   )
   var keptSize: SizeArgument?

@@ -15,15 +15,15 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("ack-threshold"),
     help: ArgumentHelp(
-      "Vote before --ack-interval has passed, once at least this many updates "
-        + "per indexer have arrived; 0 turns early votes off.", valueName: "n"))
+      "Vote before --ack-interval has passed if other members have sent at least "
+        + "this many updates per indexer; 0 turns early votes off.", valueName: "n"))
   package var threshold = 4
 
   @Option(
     name: .customLong("write-delay"),
     help: ArgumentHelp(
-      "The longest time that a write waits for this indexer's turn to append "
-        + "to its log; with 0, indexers do not take turns.",
+      "Indexers take turns at writing under heavy load. This is the longest time that "
+        + "a write waits for this node's turn; 0 disables the turns.",
       valueName: "time"))
   package var writeDelay = DurationArgument(milliseconds: Int64(NodeDriver.Settings().writeDelayMilliseconds))
 

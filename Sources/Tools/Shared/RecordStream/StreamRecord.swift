@@ -102,7 +102,7 @@ extension StreamError: CustomStringConvertible {
     case .notAnObject: "not a JSON object"
     case .member(let name, let expected): "the field \(name) should be \(expected)"
     case .frame(let reason): "not a frame: \(reason.prefix(1).lowercased() + reason.dropFirst())"
-    case .unknownFrame(let kind): "a frame of the unknown kind \(kind)"
+    case .unknownFrame(let kind): "the frame has the unknown type \(kind)"
     }
   }
 }

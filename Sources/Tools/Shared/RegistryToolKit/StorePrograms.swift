@@ -81,10 +81,10 @@ package final class StorePrograms: LinePrograms {
   private func flaw(of file: ProgramFile, as program: Definition.Program) -> String? {
     guard let pin = program.pin, !file.path.hasSuffix(Self.mendedEnding), file.hash != pin else { return nil }
     let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
-    return "the program \(file.path) \(found), but the schema requires the SHA-256 \(Hex.encode(pin.bytes)); copy "
-      + "the right file there, or remove the wrong file and fetch the right one with \(ProgramRequest.command); "
-      + "to use a corrected program instead, install it at every member as "
-      + "\(program.fileName)\(Self.mendedEnding)"
+    return "the program \(file.path) \(found), but the schema requires a file with the SHA-256 "
+      + "\(Hex.encode(pin.bytes)); replace the file with the right one, or remove it and fetch the "
+      + "right one with \(ProgramRequest.command); to use a corrected program instead, install that "
+      + "program at every member as \(program.fileName)\(Self.mendedEnding)"
   }
 
   private func file(of program: Definition.Program) throws -> ProgramFile {

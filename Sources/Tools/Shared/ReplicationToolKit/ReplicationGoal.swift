@@ -36,8 +36,9 @@ package struct ReplicationGoal {
   package func shortfall(_ remote: RemoteLog) throws -> String? {
     let (length, remoteLength) = (log.length, remote.length)
     if isEmptied(remote) {
-      return "a peer truncated the log to 0 blocks, but an empty log cannot be verified; the "
-        + "\(counted(length, "old block stays", "old blocks stay")) here until the peer appends a block"
+      return "a peer reports that the log was truncated to 0 blocks, which cannot be verified "
+        + "until the log's writer appends a block; until then, the "
+        + "\(counted(length, "old block stays", "old blocks stay")) in this store"
     }
     if remote.newestFork > log.fork, length > 0 {
       return
@@ -45,13 +46,13 @@ package struct ReplicationGoal {
         + "\(counted(remote.newestForkLength, "block")), but sent no proof"
     }
     if length == 0 && isExplicit && !log.isWritable && remote.newestFork == 0 && !remote.isKnown {
-      return "no peer has or shares the log"
+      return "no peer has the log, or is willing to share it"
     }
     if remoteLength > length {
       return "a peer has \(counted(remoteLength, "block")), but this store has \(length)"
     }
     if let least = part?.leastLength, least > length {
-      return "the base refers to \(counted(least, "block")) of this log, but this store has \(length)"
+      return "the base needs at least \(counted(least, "block")) of this log, but this store has only \(length)"
     }
     let ranges: [Range<UInt64>]
     switch policy {

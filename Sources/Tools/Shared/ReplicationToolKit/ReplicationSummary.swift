@@ -36,8 +36,8 @@ package struct ReplicationSummary {
   package func warn() {
     for line in lines where line.goal.log.length == 0 && line.outdatedLength > 0 {
       Messages.warning(
-        "\(line.goal.text) was truncated to 0 blocks here, but a peer keeps its old length of "
-          + "\(line.outdatedLength), because peers cannot verify an empty log")
+        "\(line.goal.text) was truncated to 0 blocks in this store, but a peer still has the old length of "
+          + "\(line.outdatedLength): peers cannot verify a truncation until the log has a new block")
       Messages.hint("append a block and replicate again: then peers drop their old blocks")
     }
   }
@@ -100,7 +100,7 @@ extension ReplicationJob {
     let parts = goals.filter { $0.part != nil }
     guard parts.contains(where: { remote($0).isKnown }) else {
       throw ToolError(
-        .negative, "no peer has or shares the base",
+        .negative, "no peer has the base, or is willing to share it",
         hint: "check the base key; the nodes of a private database share it only "
           + "with callers whose key they know, see --identity")
     }

@@ -33,13 +33,13 @@ extension UnsafeWriteError: ToolErrorConvertible {
     case .lostLog(let path, let name, let key):
       ToolError(
         .refused,
-        "the log \(name) may already have been written in a lost database, because the "
-          + "store's secret key is older than the database of \(path)",
+        "refusing to create the log \(name), because it may have existed before: the database file of \(path) "
+          + "is newer than the store's secret key, so an earlier database file may have been lost",
         hints: [
           "restore a backup to a new folder; starting the log again would "
             + "fork it permanently if peers have its old blocks",
-          "or fetch the log \(KeyIdentifier.encode(key)) with \(here: "hc-log replicate"); afterwards, or "
-            + "if no peer has the log, \(here: "hc-log create --force") makes it writable",
+          "or fetch the log \(KeyIdentifier.encode(key)) with \(here: "hc-log replicate"), and then make it "
+            + "writable with \(here: "hc-log create --force"); if no peer has the log, run only the second command",
           "or create a new store",
         ])
     }

@@ -65,7 +65,7 @@ package struct StartReader {
   }
 
   private static let broken = ToolError(
-    .integrity, "the signed state with which the stream begins is incomplete",
+    .integrity, "the stream begins with a signed state, but part of that state is missing",
     hint: "check whether a filter in the pipe dropped records, or whether the "
       + "source store was compacted while it was read")
 

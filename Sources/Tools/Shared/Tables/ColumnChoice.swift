@@ -86,7 +86,7 @@ struct ColumnChoice {
   private mutating func leaveUndecided(_ cell: SampleCell, _ readings: [(meaning: String, form: String)]) {
     (reason, isUndecided) = ("\(cell)", true)
     warning =
-      "the column is read as text, because it is ambiguous: \(cell), which means "
+      "the column is read as text, because a cell is ambiguous: \(cell), which means "
       + readings.map { "\($0.meaning) with \(option($0.form))" }.joined(separator: ", or ")
   }
 

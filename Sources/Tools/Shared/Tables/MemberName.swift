@@ -33,8 +33,8 @@ package struct MemberName {
     let subject = "the \(kind) \"\(text.prefix(100))\""
     return switch meaning {
     case .member: nil
-    case .slip(let field): "\(subject) is assumed to mean \(field.name)"
-    case .repeats(let name): "\(subject) is ignored, because \(name) is already given"
+    case .slip(let field): "\(subject) is assumed to be a misspelling of \(field.name)"
+    case .repeats(let name): "\(subject) is ignored, because another \(kind) already gives the value of \(name)"
     case .unknown(let near): "\(subject) is ignored" + (near.map { "; did you mean \($0)?" } ?? "")
     }
   }

@@ -67,7 +67,9 @@ final class TableReader {
       warnings.append("the header is not UTF-8: the table is in another encoding (\(TableEncoding.advice))")
     }
     if best.isShort {
-      warnings.append("the header is one cell short, so the first column is read as row names, as in R")
+      warnings.append(
+        "the header has one cell fewer than the rows, so the first column is "
+          + "read as row names, as the language R writes them")
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)

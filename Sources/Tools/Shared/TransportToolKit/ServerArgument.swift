@@ -49,7 +49,8 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   package static func requireKeys(_ servers: [ServerArgument], option: String) throws {
     guard let server = servers.first(where: \.peer.lacksKey) else { return }
     throw ValidationError(
-      "\(option) \(server.address): \(flaw(of: "\(server.address)")); with --base, the key is not needed")
+      "\(option) \(server.address): \(flaw(of: "\(server.address)")); if "
+        + "you pass --base, the server's key is not needed")
   }
 
   private static func flaw(of text: String) -> String {

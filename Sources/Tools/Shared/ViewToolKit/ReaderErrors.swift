@@ -14,7 +14,7 @@ extension ReadFailure: ToolErrorConvertible {
     func text(_ key: Fixed32) -> String { KeyIdentifier.encode(key) }
     func older(_ key: Fixed32, _ found: String, _ hints: [String] = []) -> ToolError {
       ToolError(
-        .temporary, "the nodes have an older state than this machine has read before: \(found)",
+        .temporary, "the data of the nodes is older than the data that this machine read earlier: \(found)",
         hints: [
           "the nodes may be catching up; name another node, or try again",
           "pass --at LENGTH to read an older state, or remove \(ToolEnvironment.path(key) ?? "") to accept any state",
@@ -30,7 +30,9 @@ extension ReadFailure: ToolErrorConvertible {
         hints: ["the nodes may belong to another registry, or lack the registry's older logs", checkpoint])
     case .noChain(let key):
       ToolError(
-        .integrity, "cannot verify the state of the nodes: no chain of proofs connects it to the key \(text(key))",
+        .integrity,
+        "cannot verify the data of the nodes: they sent no chain of proofs "
+          + "that leads from the key \(text(key)) to their data",
         hints: ["the nodes may belong to another registry", checkpoint])
     case .otherHistory:
       ToolError(
@@ -66,7 +68,7 @@ extension ReadFailure: ToolErrorConvertible {
         hints: [
           "the view key changes when indexers are added or removed; use --base with the base key, which never changes"
         ] + claims)
-    case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
+    case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last remaining peer ended: \(reason)")
     case .late(let block, let time):
       ToolError(
         .temporary,
@@ -128,7 +130,12 @@ extension ReplacedView: ToolErrorConvertible {
   package var toolError: ToolError {
     let new = KeyIdentifier.encode(successor)
     let check =
-      teller.map { ["only \($0) reports the new key; if you do not trust that peer, ask an operator of the registry"] }
+      teller.map {
+        [
+          "only the peer \($0) reports the new view key; if you do not trust that "
+            + "peer, ask an operator of the registry for the key"
+        ]
+      }
       ?? []
     return ToolError(
       .incompatible,

@@ -37,10 +37,12 @@ package struct ToolEnvironment: ReaderEnvironment {
     switch event {
     case .failover(let reason): Messages.warning(reason.toolError.message)
     case .logsOfIndexersMissing:
-      Messages.warning("the nodes lack the logs of most indexers, so the answer is stale if the indexers have changed")
+      Messages.warning(
+        "the answer may be stale: the nodes lack the logs of most indexers, "
+          + "so a change of the indexers could go unnoticed")
     case .twoClusters(let other):
       Messages.warning(
-        "two separate clusters sign under this key: one of them was restored "
+        "two separate clusters claim to be this database: one of them was restored "
           + "from a backup, or has replaced its indexers by force")
       Messages.hint(
         "ask an operator which cluster is right; to switch to the other cluster, "

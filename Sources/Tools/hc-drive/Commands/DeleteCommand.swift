@@ -38,7 +38,7 @@ struct DeleteCommand: ParsableCommand {
       chosen.map { "\(name)@\($0.short)" + (tags.isEmpty ? "" : " (\(tags.joined(separator: ", ")))") }
       ?? "\(name) with \(counted(count, "version"))"
     if !dryRun {
-      try confirmation.ask("delete \(subject) from all nodes")
+      try confirmation.ask("permanently delete \(subject) from all nodes")
       let before = Set(try signed.notes.trash(of: name))
       try delete(name, chosen, access)
       // So a deletion that fails here, and takes effect later, can still be undone.

@@ -9,7 +9,7 @@ import ToolKit
 
 struct FreeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "free", abstract: "Free the space that only earlier versions of a drive use in this store.")
+    commandName: "free", abstract: "Free disk space by deleting the files that only a drive's earlier versions use.")
 
   @OptionGroup var options: OutputOptions
 

@@ -20,7 +20,7 @@ struct ImportCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("in-place"),
-    help: "Read and serve files of 64 MiB or more where they are, without a copy in the store.")
+    help: "Do not copy files of 64 MiB or more into the store; read and serve them from the folder instead.")
   var inPlace = false
 
   @Flag(

@@ -76,7 +76,7 @@ struct MirrorCommand: ParsableCommand {
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
     if try first.notes.isHeld(name, revision) {
-      Messages.warning("the branch \(name)@\(revision) was set by hand, so it does not follow the upstream")
+      Messages.warning("the branch \(name)@\(revision) was moved manually, so it no longer follows the upstream hub")
       Messages.hint(TagCommand.givingBack(name, revision))
     }
     let retry = Self.retry(hub.address)

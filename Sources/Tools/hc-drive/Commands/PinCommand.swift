@@ -64,8 +64,8 @@ struct PinCommand: ParsableCommand {
       }
       throw ToolError(
         .refused,
-        "cannot publish the drive: it was truncated after \(name)@\(id.short) "
-          + "was published, and the nodes still keep that version",
+        "cannot publish the drive, because its history was truncated, and now conflicts "
+          + "with the version \(name)@\(id.short), which the nodes still keep",
         hint: "download the drive's files with \(here: "hc-drive get"), and "
           + "publish the folder with \(here: "hc-drive publish")")
     }

@@ -49,7 +49,8 @@ struct PruneCommand: ParsableCommand {
     }
     signed.warnIfBehind()
     if !dryRun, !ids.isEmpty {
-      try confirmation.ask("delete \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
+      try confirmation.ask(
+        "permanently delete \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
       ids = try access.prune(name, ids.reversed()).reversed()
     }
     let (output, size) = (Output.standard(), try signed.byteCount(onlyOf: Set(ids), name))
@@ -82,8 +83,8 @@ struct PruneCommand: ParsableCommand {
     let old = zip(ids, ages).filter { $1 >= time }.map(\.0)
     if old.count < ids.count {
       Messages.note(
-        "keeping \(counted(ids.count - old.count, "version")) because of --older-than: a version's age is "
-          + "measured from when it last had a branch or tag, or from when the node was upgraded or joined")
+        "--older-than keeps \(counted(ids.count - old.count, "version")): a version's age counts from when it "
+          + "last had a branch or tag, but not from before this node joined or was upgraded")
     }
     return old
   }

@@ -96,7 +96,8 @@ struct TagCommand: ParsableCommand {
     throw ToolError(
       .refused, "the model \(name) is a mirror, so its branches are determined by its upstream",
       hint: deletes
-        ? "\(here: "hc-drive delete \(SafeText.word(name))") deletes the whole mirror, including its last commit"
+        ? "to remove a mirror's last commit, delete the whole mirror: "
+          + "\(here: "hc-drive delete \(SafeText.word(name))")"
         : "pass --fixed to create a tag instead"
     )
   }

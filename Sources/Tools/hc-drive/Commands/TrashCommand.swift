@@ -19,7 +19,11 @@ struct TrashCommand: ParsableCommand {
 
   @OptionGroup var confirmation: Confirmation
 
-  @Argument(help: "Only this model. With @ and a branch, tag or id, only the deletion that included that version.")
+  @Argument(
+    help: """
+      Select only this model. NAME@VERSION (a branch, tag or id) selects that \
+      version and all that was deleted together with it.
+      """)
   var model: String?
 
   func run() throws {
@@ -35,11 +39,11 @@ struct TrashCommand: ParsableCommand {
       {
         throw ToolError(
           .refused,
-          "cannot remove just \(model) from the trash: versions that were deleted together can "
-            + "only be removed together, and that would remove \(count) versions",
+          "cannot remove only \(model) from the trash, because it was deleted together with "
+            + "other versions: all \(count) versions can only be removed together",
           hint:
-            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") removes all deleted "
-            + "versions of the model; or undelete them, and then delete only this version"
+            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") removes all deleted versions of "
+            + "the model; to remove only one version, undelete the versions, and then delete that one"
         )
       }
       try confirmation.ask(
@@ -65,7 +69,11 @@ struct UndeleteCommand: ParsableCommand {
   @Option(name: .customLong("as"), help: ArgumentHelp("Restore the model under this name.", valueName: "name"))
   var newName: String?
 
-  @Argument(help: "The model. With @ and a branch, tag or id, restore only the deletion that included that version.")
+  @Argument(
+    help: """
+      The model to restore. NAME@VERSION (a branch, tag or id) restores only \
+      that version and all that was deleted together with it.
+      """)
   var model: String
 
   func run() throws {
@@ -85,8 +93,8 @@ struct UndeleteCommand: ParsableCommand {
     if !list.items.isEmpty { Messages.note("restored \(counted(try list.versionCount(), "version")) of \(target)") }
     if try access.read().hasTagsAgainstRule(target) {
       Messages.note(
-        "restored versions that the retention rule would delete again are now "
-          + "protected by a tag \(RetentionRule.tagPrefix)ID")
+        "the retention rule would delete some restored versions again, so each of them "
+          + "now has a tag \(RetentionRule.tagPrefix)ID that protects it")
     }
     guard list.items.count == items.count else {
       throw ToolError(
@@ -117,7 +125,9 @@ struct UndeleteCommand: ParsableCommand {
         hint: again + " restores the deleted model under an unused name")
     case .noModel(let name, let deletedModel):
       ToolError(
-        .refused, "the versions were deleted individually, and there is no model \(name) to restore them into",
+        .refused,
+        "cannot restore the versions, because there is no model \(name) to restore "
+          + "them into; they were deleted separately from their model",
         hint: deletedModel.map {
           "restore their model first: " + QuotedCommand.aimingAll(in: $0.remedy, at: .here)
         } ?? again + " restores the versions into another model")

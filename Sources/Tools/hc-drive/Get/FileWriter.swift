@@ -122,7 +122,7 @@ final class FileWriter {
   private func checkName(_ path: DrivePath, _ status: stat) throws(ToolError) {
     guard let other = written[FileIdentity(status)], other != path else { return }
     throw ToolError(
-      .refused, "\(path) cannot be written beside \(other): this file system treats the two names as the same",
+      .refused, "cannot write both \(path) and \(other): this file system treats the two names as the same",
       hint: "download the two files separately, into different folders")
   }
 

@@ -85,8 +85,9 @@ struct FolderImport: ContentKeeper {
       guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
       throw ToolError(
         .integrity,
-        "the file \(reader.path) may be corrupt: its contents have changed, although nothing has written to it",
-        hint: "replace the file with a good copy, or touch the file to import it as it is")
+        "the file \(reader.path) may be corrupt: its contents differ from the "
+          + "imported file, although its size and timestamps are unchanged",
+        hint: "replace the file with a good copy, or run `touch` on the file to import its current contents")
     }
     guard !isRight, let contents else { return true }
     guard let blockSize = try old.blockByteCount() else { return try isInStore(old) }

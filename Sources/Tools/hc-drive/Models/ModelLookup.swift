@@ -36,7 +36,7 @@ struct FoundModel {
     }
     guard pinned == nil else { return }
     Messages.warning(
-      "the model \(name) has no version, so its files are not fixed: the owner of its drive can change them")
+      "the model \(name) has no published version, so the owner of its drive can change its files at any time")
   }
 }
 
@@ -156,7 +156,8 @@ struct ModelLookup {
     }
     guard revision == nil else { throw try registry.noVersions(name) }
     if signed == nil {
-      Messages.warning("a majority has not signed the entry \(name) yet, so this answer relies on a single node")
+      Messages.warning(
+        "a majority of the indexers has not signed the entry \(name) yet, so this answer relies on a single node")
     } else if unsigned?.driveKey != entry.driveKey {
       registry.warnIfBehind()
     }

@@ -8,7 +8,7 @@ extension SignedRegistry {
   func warnIfBehind() {
     if isBehind {
       Messages.warning(
-        "using the signed state, which lacks the node's newest changes, because a majority has not signed them yet")
+        "the node's newest changes are left out, because a majority of the indexers has not signed them yet")
     }
   }
 

@@ -84,7 +84,7 @@ struct PeerOptions: ParsableArguments {
       return try unlessAbsent { try location.open(isReadOnly: true).keyPair(named: "replicate") }
     } catch {
       let cause = (error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)"
-      Messages.warning("connecting to peers without the store's key: \(cause)")
+      Messages.warning("cannot read the key that identifies this store to peers, so connecting without it: \(cause)")
       return nil
     }
   }

@@ -11,8 +11,8 @@ extension StoreLocation {
       throw ToolError.missingStore(
         path,
         hint:
-          "\(here: "hc-drive create NAME") or a download with --peer creates a store; to "
-          + "use another store, pass --store or set HYPERTOOLS_STORE")
+          "to create a store, run \(here: "hc-drive create NAME"), or download a drive with "
+          + "--peer; to use another store, pass --store or set HYPERTOOLS_STORE")
     }
   }
 }

@@ -37,8 +37,7 @@ struct HTTPOptions: ParsableArguments {
   @Option(
     name: .customLong("http-read"),
     help: ArgumentHelp(
-      "Who may read over HTTP (default: only clients with a token if other machines "
-        + "can reach the server, else every client on this machine).",
+      "Who may read over HTTP. By default, readers need a token only if other machines can reach the server.",
       valueName: "who"))
   var readers: Readers?
 

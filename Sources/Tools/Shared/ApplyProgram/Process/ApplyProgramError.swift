@@ -38,7 +38,7 @@ extension ApplyProgramError: CustomStringConvertible {
     case .ended(nil, let wait): " closed its output while hypertools waited for \(wait)"
     case .timeout(let time, let wait): " timed out: it wrote no line for \(time) ms while hypertools waited for \(wait)"
     case .interrupted(let wait):
-      " wrote no line within a second after hypertools was told to stop; hypertools waited for \(wait)"
+      " did not answer within a second after hypertools was told to stop; hypertools was waiting for \(wait)"
     case .nonsense(let error): " broke the protocol: \(error)"
     case .notDeterministic(let text): " is not deterministic: \(text)"
     }

@@ -117,7 +117,8 @@ public final class DeterminismCheck: ApplyAnswering {
 
   private func difference(_ node: Checkout, _ a: ApplyResult, _ b: ApplyResult) -> ApplyProgramError {
     failure(
-      "for log entry \(node.length) of \(KeyIdentifier.encode(node.key)) it first returned \(a.text), then \(b.text)"
+      "for log entry \(node.length) of the writer \(KeyIdentifier.encode(node.key)), "
+        + "the program first returned \(a.text), and then \(b.text)"
     )
   }
 

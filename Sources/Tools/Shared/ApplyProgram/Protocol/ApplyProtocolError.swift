@@ -35,9 +35,10 @@ extension ApplyProtocolError: CustomStringConvertible {
     case .tooLong(let limit): "a line is longer than the limit of \(limit) bytes"
     case .wrongBatch(let id, let expected): "expected an answer to batch \(expected), but got an answer to batch \(id)"
     case .resultCount(let count, let expected):
-      "the answer has \(counted(count, "result")) for \(counted(expected, "log entry", "log entries"))"
+      "the answer has \(counted(count, "result")), but the batch has \(counted(expected, "log entry", "log entries"))"
     case .unknownView(let name): "the view \"\(name)\" was not declared at the start"
-    case .callInClassicView: "it made a host call, such as add-writer, but classic views do not support host calls"
+    case .callInClassicView:
+      "the program requested an action such as add-writer (a host call), which the classic Autobase does not support"
     case .otherViews(let program, let commandLine):
       "it declares the views \(program.joined(separator: ", ")), but the "
         + "command line names \(commandLine.joined(separator: ", "))"

@@ -15,7 +15,7 @@ package struct LostProtections {
     /// How to start the responsible process again, with all protections that this process lacks.
     let restart: String
 
-    var text: String { "the node runs without \(options.text), which it had before: \(consequence)" }
+    var text: String { "the node previously ran with \(options.text), but now does not: \(consequence)" }
   }
 
   /// The running process that is responsible for some protections.
@@ -53,7 +53,8 @@ package struct LostProtections {
     let opening = all.filter(\.opensWrites)
     guard let first = opening.first else { return failure.map { [NodeWait(.unprotected, $0).asSentence] } ?? [] }
     let options = opening.map(\.options.text).joined(separator: " ")
-    let text = "the node runs without \(options), which it had before: \(first.consequence); \(remedy(for: opening))"
+    let text =
+      "the node previously ran with \(options), but now does not: \(first.consequence); \(remedy(for: opening))"
     return [NodeWait(.unprotected, text).asSentence]
   }
 
@@ -82,7 +83,8 @@ package struct LostProtections {
         let writers = protection.namesWriters && !isDoor ? Self.unnamedWriters(of: node, process.options) : nil
         let otherwise =
           isDoor && protection.namesWriters
-          ? "the peers stage now rejects the callers that this option admitted" : protection.consequence
+          ? "the stage that connects to peers now rejects the callers that this option admitted"
+          : protection.consequence
         let loss = Loss(
           options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
           opensWrites: writers != nil && !record.hasOnlyRestoredPermissions,

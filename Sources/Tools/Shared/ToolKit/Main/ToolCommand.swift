@@ -15,7 +15,9 @@ extension ToolCommand {
       do {
         if let flaw = TimeScale.flaw {
           throw ToolError(
-            .usage, flaw, hint: "the variable scales the long timers of hypertools: 0.5 halves them, and 2 doubles them"
+            .usage, flaw,
+            hint: "HYPERTOOLS_TIME_SCALE is a factor for the long timers of "
+              + "hypertools: 0.5 halves them, and 2 doubles them"
           )
         }
         try OutputGuard.checkStandardOutput()
