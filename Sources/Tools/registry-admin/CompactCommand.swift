@@ -21,7 +21,8 @@ struct CompactCommand: AuditedCommand {
   @Option(
     name: .customLong("before"),
     help: ArgumentHelp(
-      "Delete only the history before this length of the view (instead of --keep-changes).", valueName: "length"))
+      "Delete only the history from before the view had this many blocks (instead of --keep-changes).",
+      valueName: "length"))
   var firstState: UInt64?
 
   @Flag(
@@ -89,17 +90,18 @@ struct CompactCommand: AuditedCommand {
   private func warn(of report: CompactionReport) {
     if report.staleCount > 0 {
       let values = counted(report.staleCount, "overwritten value was", "overwritten values were")
-      Messages.warning("\(values) not deleted, because the database still needs other data in the same blocks")
+      Messages.warning("\(values) not deleted: such values share their blocks with data that the database still needs")
     }
     if report.keptWriteCount > 0 {
       Messages.warning(
-        "\(counted(report.keptWriteCount, "old write was", "old writes were")) not deleted, "
-          + "because the same log entries hold signatures that must be kept")
+        "\(counted(report.keptWriteCount, "old write was", "old writes were")) not deleted: such "
+          + "writes share their log entries with signatures that must be kept")
     }
     if keptCount == 0, report.outdatedReplyCount > 0 {
       Messages.warning(
-        "the database stores its replies to writes, and overwritten or deleted records remain in "
-          + "\(counted(report.outdatedReplyCount, "stored reply", "stored replies"))")
+        "copies of overwritten or deleted records remain in "
+          + "\(counted(report.outdatedReplyCount, "reply", "replies")) that the database has stored for earlier "
+          + "writes")
     }
     if let obstacle = report.obstacle { Messages.hint(Self.remedy(obstacle)) }
     if report.filesKeepSpace {

@@ -11,7 +11,8 @@ import ToolKit
 
 struct FetchProgramsCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "fetch-programs", abstract: "Download and install the schema's pinned programs from other members.")
+    commandName: "fetch-programs",
+    abstract: "Download the programs whose hashes the schema pins from other members, and install them.")
 
   @OptionGroup var location: StoreLocation
 
@@ -56,8 +57,8 @@ struct FetchProgramsCommand: AuditedCommand {
         "more programs may be missing: the node cannot read later versions of "
           + "the schema until it has the programs listed here")
       Messages.hint(
-        "to install only these: `registry-admin fetch-programs --store \(SafeText.word(directory)) "
-          + "\(found.joined(separator: " "))`")
+        "to install only the programs listed here, run `registry-admin fetch-programs "
+          + "--store \(SafeText.word(directory)) \(found.joined(separator: " "))`")
     }
     failures.dropLast().forEach(Messages.report)
     if let last = failures.last { throw last }

@@ -12,12 +12,15 @@ struct InitCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
   @OptionGroup var founding: FoundingOptions
 
-  @Option(help: ArgumentHelp("With --cluster: wait for the other nodes at this HOST:PORT.", valueName: "address"))
+  @Option(
+    help: ArgumentHelp(
+      "With --cluster: listen on this HOST:PORT while waiting for the other nodes.", valueName: "address"))
   var listen: [ListenAddress] = []
 
   func validate() throws {
     if !listen.isEmpty, !founding.cluster.isGiven {
-      throw ValidationError("--listen requires --cluster here; to start a node, use `registry-admin run`")
+      throw ValidationError(
+        "the command init accepts --listen only together with --cluster; to start a node, use `registry-admin run`")
     }
   }
 

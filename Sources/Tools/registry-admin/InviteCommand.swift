@@ -84,9 +84,10 @@ struct InviteCommand: AuditedCommand {
           + "another machine, \(hints[0]), and create a new invitation")
     }
     Messages.hint(
-      "on the new node, run `registry-admin start --join INVITATION`; the invitation "
-        + "works once, and expires at \(timeText(milliseconds: item.expiry)); "
-        + "\(here: "registry-admin invite --withdraw \(item.id)") revokes it")
+      "on the new node, run `registry-admin start --join INVITATION`; keep the invitation secret: until it is "
+        + "used, anyone who has it can become a member; the invitation works once, and expires at "
+        + "\(timeText(milliseconds: item.expiry)); \(here: "registry-admin invite --withdraw \(item.id)") revokes "
+        + "it")
   }
 
   private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {

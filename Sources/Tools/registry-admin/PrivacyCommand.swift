@@ -20,8 +20,8 @@ struct PrivacyCommand: AuditedCommand {
   @Flag(
     name: .customLong("force"),
     help: """
-      Proceed even if the change may lock out indexers that are needed, or would \
-      let tokens with a read:PREFIX limit read everything.
+      Proceed even if the change may lock out indexers that are needed for signing, or \
+      would let tokens that are limited to read:PREFIX read everything.
       """)
   var isForced = false
 
@@ -75,8 +75,8 @@ struct PrivacyCommand: AuditedCommand {
     guard !limited.isEmpty else { return }
     throw ToolError(
       .refused,
-      "a public registry would let anybody read every model, but the "
-        + "grants of these holders limit reading to a prefix: "
+      "refusing to make the registry public: anybody could then read every model, "
+        + "including these holders, whose grants limit them to a prefix: "
         + limited.map(\.holderName).joined(separator: ", "),
       hint: "revoke their grants first, or give --force")
   }

@@ -55,7 +55,8 @@ struct RecomputeCommand: AuditedCommand {
         "refusing to recompute: a silent indexer may have signed the same view "
           + "as this node, which would make that view final",
         hints: [
-          "start the silent indexers: the node whose view differs then adopts the view of the majority",
+          "start the silent indexers: if this node's view differs from the "
+            + "majority's, this node then adopts the majority's view",
           "--force recomputes anyway, which is safe if those indexers went down before the views diverged",
         ])
     }

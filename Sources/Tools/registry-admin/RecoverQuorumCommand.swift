@@ -20,6 +20,9 @@ struct RecoverQuorumCommand: AuditedCommand {
   var isForced = false
 
   @Argument(
-    help: "The local keys or names of all lost indexers; if you give none, --dry-run assumes the silent indexers.")
+    help: """
+      The local keys or names of all lost indexers; if you give none, \
+      --dry-run assumes that the silent indexers are lost.
+      """)
   var lost: [NodeArgument] = []
 }

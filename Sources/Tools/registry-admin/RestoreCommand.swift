@@ -9,7 +9,8 @@ struct RestoreCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   @Flag(
-    name: .customLong("as-writer"), help: "Print the command with which the new node replaces the old node as a writer."
+    name: .customLong("as-writer"),
+    help: "Also print the command to run so that the restored node replaces the old node as a member."
   )
   var asWriter = false
 
@@ -26,7 +27,8 @@ struct RestoreCommand: ParsableCommand {
   @Option(
     name: .customLong("beyond"),
     help: ArgumentHelp(
-      "With --resurrect: the greatest length that the old node's log has at any peer.", valueName: "length"))
+      "With --resurrect: the length of the longest copy of the old node's log at any peer, in blocks.",
+      valueName: "length"))
   var beyond: UInt64?
 
   @Flag(

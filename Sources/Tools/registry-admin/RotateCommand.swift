@@ -25,8 +25,8 @@ struct RotateCommand: AuditedCommand {
   @Option(
     name: .customLong("seen-within"),
     help: ArgumentHelp(
-      "If this node is not running: count a member as up if its last log entry "
-        + "arrived at most this long before the newest entry of any log.",
+      "If this node is not running, estimate who is up: a member counts as up if its last log "
+        + "entry arrived within this time of the newest log entry in the store.",
       valueName: "time"))
   var window: DurationArgument?
 

@@ -21,7 +21,8 @@ struct SchemaDropCommand: AuditedCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Refuse to drop the collection if its records have changed since this signed position (default: now).",
+      "Refuse to drop the collection if its records have changed since this position "
+        + "in the change feed, which must be signed (default: now).",
       valueName: "position"))
   var ifUnchangedSince: String?
 
@@ -103,8 +104,8 @@ struct SchemaDropCommand: AuditedCommand {
         .refused,
         "the programs of these operations may use the collection \(found.name): "
           + "\(present.programs.map(\.operation).joined(separator: ", "))",
-        hint: "--force drops the collection anyway; calls that use it are then "
-          + "refused, or act on a later collection of the same name")
+        hint: "--force drops the collection anyway; calls of programs that use the collection are then refused, "
+          + "unless you create a new collection of that name, which they would then use")
     }
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
     // Without a condition, a drop from a site that is cut off would delete what the others have written meanwhile.
@@ -125,8 +126,8 @@ struct SchemaDropCommand: AuditedCommand {
     }
     for key in silent {
       Messages.warning(
-        "\(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
-          + "the writes to \(plan.name) that it has not sent yet will be refused")
+        "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
+          + "if it has unsent writes to the collection \(plan.name), they will be refused")
     }
     if !silent.isEmpty {
       Messages.hint("once a silent member is back, \(here: "ab-linearize conflicts") lists its refused writes")

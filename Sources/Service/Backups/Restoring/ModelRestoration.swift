@@ -53,7 +53,9 @@ package struct ModelRestoration {
     let (table, isNewEntry) = (registry.notes, try registry.entries.get(name) == nil)
     guard try isNewEntry || !table.refs(of: name).isEmpty else {
       throw BackupFailure(
-        .refused, "the registry already has an entry \(name), which points to a drive without versions",
+        .refused,
+        "the registry already has an entry named \(name), which points to "
+          + "a plain drive, not to a model with versions",
         hint: "delete that entry first, and then restore the model again")
     }
     if isNewEntry, let moved = try table.newName(of: name), !TrashItem.isPlace(moved), try registry.has(moved) {

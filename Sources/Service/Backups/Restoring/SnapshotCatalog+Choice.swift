@@ -44,8 +44,8 @@ extension SnapshotCatalog {
       let summary = snapshot.summary
       if summary?.facts.cluster != lines[0].last?.summary?.facts.cluster {
         reporter.warning(
-          "snapshot \(snapshot.number) comes from a restored cluster, and "
-            + "\(path) also contains snapshots of another cluster")
+          "snapshot \(snapshot.number) was made by a cluster that was itself restored from a "
+            + "backup; the repository \(path) also contains snapshots of another cluster")
       }
       if let later = lines[0].drop(while: { $0.path != snapshot.path }).first(where: {
         $0.summary?.time ?? 0 > summary?.time ?? 0

@@ -170,12 +170,15 @@ package struct StoreRestoration {
     guard let beyond else {
       throw BackupFailure(
         .refused,
-        "--resurrect requires --beyond, with the greatest length that the writer's log has at any peer; \(length)",
+        "--resurrect requires --beyond LENGTH, the length of the longest "
+          + "copy of the old node's log at any peer; \(length)",
         hints: advice)
     }
     guard beyond <= log.length else {
       throw BackupFailure(
-        .refused, "a peer has \(counted(beyond, "block")) of the writer's log, but \(length)", hints: advice)
+        .refused,
+        "cannot resurrect the old node: according to --beyond, a peer has "
+          + "\(counted(beyond, "block")) of the old node's log, but \(length)", hints: advice)
     }
     guard isForced else {
       throw BackupFailure(

@@ -57,10 +57,12 @@ package final class SnapshotRun {
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
       let text =
-        "this database is new, and \(Folder.absolute(path)) has the snapshots of another one (\(other.origin))"
+        "this node's database is new, but the repository \(Folder.absolute(path)) "
+        + "holds snapshots of another database (\(other.origin))"
       let remedy =
-        "if this node should have those records, restore them; otherwise move those snapshots away and "
-        + "back up again, or give the folder up with `registry-admin backup --discontinue`"
+        "if this node should have the records of that database, restore them; otherwise move those snapshots "
+        + "away and back up again, or stop backing up to this folder and run `registry-admin backup "
+        + "--discontinue`"
       reporter.warning(text)
       reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
       entry.notice = text + ": " + remedy
@@ -81,7 +83,8 @@ package final class SnapshotRun {
     guard let first = left.first else { return }
     reporter.warning("the backup could not repair \(counted(left.count, "earlier snapshot")): \(first.condition)")
     reporter.hint(
-      "replace \(first.lostFiles.first?.name ?? first.name) from a copy of the folder, or remove \(first.path)")
+      "restore the file \(first.lostFiles.first?.name ?? first.name) from a copy of "
+        + "the repository, or remove the damaged snapshot \(first.path)")
   }
 
   package var thinning: Thinning? { try? thinned?.get() }
@@ -115,9 +118,11 @@ package final class SnapshotRun {
       return nil
     }
     let text =
-      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots of \(path) go to the disk beneath"
+      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots in "
+      + "\(path) are now written to the disk that holds the mount point"
     let remedy =
-      "mount it; if it is gone for good, run `registry-admin backup --discontinue`, and back up again"
+      "mount the missing disk; if that disk is gone for good, run "
+      + "`registry-admin backup --discontinue`, and back up again"
     reporter.warning(text)
     reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
     return text + ": " + remedy

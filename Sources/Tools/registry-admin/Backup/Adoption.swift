@@ -22,8 +22,8 @@ extension AdoptCommand {
       throw ToolError(
         .refused, "\(path) is a copy of the store \(original), which still exists",
         hints: [
-          "stop the original's node and remove the original first: writing to "
-            + "both stores would split their logs permanently",
+          "first stop the node of the original store, and remove that store: "
+            + "writing to both stores would fork their logs permanently",
           "--force adopts the copy anyway; the old store must then never run again",
         ])
     }

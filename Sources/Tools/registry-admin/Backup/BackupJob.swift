@@ -95,9 +95,9 @@ extension BackupCommand {
       else { continue }
       let log = try guardian.word(for: store.get(key: record.key))
       return [
-        "to recover a lost file of the store, run \(here: "hc-drive import") on a good copy, or "
-          + "\(here: "hc-drive get --peer KEY@ADDRESS DRIVE"); to give the file up, run `hc-log "
-          + "clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)`"
+        "to recover a file that the store has lost, import a good copy with \(here: "hc-drive import"), or "
+          + "download the file with \(here: "hc-drive get --peer KEY@ADDRESS DRIVE"); to accept the loss, run "
+          + "`hc-log clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)`"
       ]
     }
     return []
@@ -154,8 +154,8 @@ extension BackupCommand {
     if let newCluster {
       let key = newCluster == "same-key" ? "the same key" : "a new key"
       try output.line(
-        "if all nodes are lost, `registry-admin restore --new-cluster` "
-          + "rebuilds the registry from this backup, with \(key)")
+        "if all nodes are lost, `registry-admin restore --new-cluster` rebuilds the "
+          + "registry from this backup; the registry then has \(key)")
     }
     try output.flush()
   }

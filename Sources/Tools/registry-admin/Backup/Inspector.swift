@@ -40,7 +40,7 @@ final class Inspector {
       .integrity, "\(path) is damaged (\(detail))" + (damage.isEmpty ? "" : ": \(summary)"),
       hints: [
         "--allow-damage saves what can be read; a store restored from such a backup fetches the rest from peers",
-        "or restore another backup",
+        "alternatively, restore the store from an undamaged backup",
       ])
   }
 

@@ -32,14 +32,14 @@ extension NewCluster {
     )
     Messages.hint(
       keepsKey
-        ? "readers that use --base switch to the new cluster if the indexers have not changed since the "
-          + "backup; give JavaScript readers the view key \(options.text(keys.view))"
+        ? "readers that use --base switch to the new cluster automatically, unless the indexers have changed "
+          + "since the backup; JavaScript readers must be given the view key \(options.text(keys.view))"
         : "give readers --base \(options.text(keys.base)), and give JavaScript readers the view key "
           + "\(options.text(keys.view)); saved proofs are valid only for the old key")
     Messages.hint(
       keepsKey
-        ? "nodes of the old cluster keep their data, and exchange none with this node; if you are "
-          + "only testing the backup, start this node without --dht and --peer"
+        ? "nodes of the old cluster keep their data, and exchange none with this node; if you are only testing "
+          + "the backup, give this node no --dht, --join or --peer, and add no members to it"
         : "if a node of the old cluster comes back, empty its store: it holds the "
           + "old registry, which never merges with the new one")
     guard keepsKey else { return }
@@ -47,9 +47,8 @@ extension NewCluster {
       "if a majority of the old indexers still runs, readers that reach them stay with the old cluster")
     Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
     Messages.hint(
-      "if you run the JavaScript files of `registry-admin schema export`, start member.js "
-        + "and reader.js with empty storage, and pass them --system with the key that "
-        + "\(here: "registry-admin key system") prints at that time"
+      "if you run member.js or reader.js from `registry-admin schema export`, restart them with empty storage "
+        + "and with --system KEY; get the key just beforehand from \(here: "registry-admin key system")"
     )
   }
 }

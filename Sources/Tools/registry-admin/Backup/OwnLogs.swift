@@ -55,8 +55,8 @@ struct OwnLogs {
 
   func warnOfDoubt(at path: String) {
     Messages.warning(
-      "peers may have newer blocks of \(text), so writes there are refused "
-        + "until you fetch those blocks or confirm that none exist")
+      "this store refuses to write to \(text) until you fetch any newer blocks "
+        + "from peers, or confirm that no peer has newer blocks")
     for hint in settling(at: path) { Messages.hint(hint) }
   }
 

@@ -112,7 +112,7 @@ extension RestoreCommand {
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }
       if let old = manifest.nodeOptions {
-        try output.line("options of the old node, not applied: \(SafeText.line(old.text))")
+        try output.line("the old node's options, which are not restored: \(SafeText.line(old.text))")
       }
     }
     try output.flush()

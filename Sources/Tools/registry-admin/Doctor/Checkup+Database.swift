@@ -16,8 +16,8 @@ extension Checkup {
     }
     return .warn(
       "sqlite",
-      "SQLite \(version) can lose commits when one process empties the write-ahead log "
-        + "while another process commits; hypertools never does both at once",
+      "SQLite \(version) has a bug that can lose commits if one process empties the write-ahead log while "
+        + "another commits; hypertools avoids that situation, but other applications may not",
       hint: "do not open store.db with other applications while a node runs, not even with "
         + "sqlite3; SQLite 3.51.3, 3.50.7 and 3.44.6 do not have this bug")
   }

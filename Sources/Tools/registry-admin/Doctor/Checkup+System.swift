@@ -112,7 +112,8 @@ extension Checkup {
     }
     let findings = [Self.mode(of: folder, 0o700)] + names.sorted().map { Self.mode(of: "\(folder)/\($0)", 0o600) }
     let bad = findings.compactMap(\.self)
-    return bad.isEmpty ? [.ok("secrets", "only the owner can read the secrets (files: \(names.count))")] : bad
+    return bad.isEmpty
+      ? [.ok("secrets", "only the store's owner can read its secrets (files checked: \(names.count))")] : bad
   }
 
   private static func mode(of path: String, _ wanted: mode_t) -> Finding? {

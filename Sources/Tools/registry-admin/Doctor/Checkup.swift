@@ -135,7 +135,7 @@ struct Checkup {
           blocks += check.blocks
           problem = check.problems.first?.text
         } else if try !store.read({ try store.get(key: record.key, isReadOnly: true).isHeadSound() }) {
-          problem = "the log's newest signature does not match its stored state"
+          problem = "the log's newest signature does not match the data that is stored for the log"
         }
         if let problem {
           isSound = false

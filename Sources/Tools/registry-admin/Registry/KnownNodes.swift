@@ -98,7 +98,8 @@ struct KnownNodes {
     // `MemberCheck` has read the replicas in the view, or has warned that it cannot.
     live.lastReplicas = live.lastReplicas ?? [:]
     for objection in StopCheck(live, at: localKey, indexerSets: indexerSets)?.objections(to: key) ?? [] {
-      Messages.warning("the cluster still needs \(beside(options.text(key))): \(objection)")
+      Messages.warning(
+        "do not stop the node \(beside(options.text(key))) yet, because the cluster still needs it: \(objection)")
     }
   }
 

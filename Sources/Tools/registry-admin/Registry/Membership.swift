@@ -56,7 +56,7 @@ struct Membership {
     if change != .remove, verdict?.isFinal == true, !options.json, !startsNode,
       NodeLock.holder(directory: directory) == nil
     {
-      Messages.hint("this store's node is not running: start it, or the new writer will not learn of the change")
+      Messages.hint("start this store's node: while it is stopped, the new writer cannot learn of the change")
     }
   }
 
@@ -132,8 +132,8 @@ struct Membership {
     }
     if change == .remove, plan.isPending {
       Messages.hint(
-        "the node was removed before it wrote anything; if it still writes later, "
-          + "it becomes an indexer, and you must remove it again")
+        "the removed node has never written anything; if it starts writing later, it becomes "
+          + "an indexer despite this removal, and you must remove it again")
     }
     access?.warn(plan.nodes)
   }

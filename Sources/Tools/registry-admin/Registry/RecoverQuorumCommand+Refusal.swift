@@ -17,7 +17,7 @@ extension RecoverQuorumCommand {
           + "\(names(before.up))",
         hints: [
           "\(here: "registry-admin rotate LOST NEW") replaces a lost indexer while a majority is up",
-          "--force continues anyway, without the indexers that you named",
+          "--force recovers anyway, and treats the indexers that you named as lost",
         ])
     case .unmeasured:
       return ToolError(
@@ -28,12 +28,13 @@ extension RecoverQuorumCommand {
         .refused, "\(names(up)) \(up.count == 1 ? "is" : "are") up, not lost",
         hints: [
           "leave \(up.count == 1 ? "it" : "them") out",
-          "--force continues without \(up.count == 1 ? "it" : "them") anyway",
+          "--force treats \(up.count == 1 ? "it" : "them") as lost anyway",
         ])
     case .tooFewRemain(let after):
       return ToolError(
         .refused,
-        "\(after.needed) of the \(after.indexers.count) remaining indexers would have to vote, but these may be down: "
+        "after the recovery, signing would need \(after.needed) of the "
+          + "\(after.indexers.count) remaining indexers, but these indexers may be down: "
           + names(after.down),
         hints: [
           "start those indexers; if they are permanently lost, name them as lost too", "--force continues anyway",

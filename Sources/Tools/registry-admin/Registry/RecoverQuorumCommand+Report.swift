@@ -60,13 +60,13 @@ extension RecoverQuorumCommand {
         plan.recovery.lost.count == 1
         ? ("the lost node comes", "it an indexer") : ("the lost nodes come", "them indexers")
       Messages.hint(
-        "if \(returning) back, the \(plan.noun) automatically merges the writes "
-          + "made there, and `add-writer` makes \(them) again"
+        "if \(returning) back, the \(plan.noun) automatically merges the writes that were "
+          + "made there, and you can use `add-writer` to make \(them) again"
           + (replacement.indexers.count > 1 ? "" : "; until then \(decider) is the only indexer"))
     } else {
       Messages.hint(
-        "some lost nodes may not support this recovery, and such a node stops if it comes back; "
-          + "before you remove any of them, run `registry-admin confirm\(try storeOption()) "
+        "some lost nodes may run software that does not support this recovery, and would stop if they came "
+          + "back; before you remove any of those nodes, run `registry-admin confirm\(try storeOption()) "
           + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
       )
     }
@@ -98,7 +98,7 @@ extension RecoverQuorumCommand {
       let length = plan.status.writers.first { $0.key == key }?.length ?? 0
       let who = output.isBrief ? names[key] : text(key, plan)
       table.add(
-        "given up", "what \(who) wrote after block \(length) of its log and sent to no remaining node")
+        "given up", "the writes of \(who) after block \(length) of its log, unless a remaining node has them")
     }
     if plan.hasGrants {
       table.add("check", "`registry-admin grants`, since the writes given up may include revocations")

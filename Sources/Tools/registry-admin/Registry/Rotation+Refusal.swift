@@ -53,7 +53,7 @@ extension RotateCommand {
     let what =
       short.phase == .before
       ? "the change needs the votes of \(needed) of \(all) indexers"
-      : "after the removal \(needed) of \(all) indexers must vote"
+      : "after the old member is removed, \(needed) of \(all) indexers must vote"
     var hints = otherwise(plan)
     if plan.evidence.nodes.isMeasured {
       let down = short.down.filter { $0 != plan.lost }
@@ -66,8 +66,9 @@ extension RotateCommand {
       }
       if !unknown.isEmpty {
         hints.append(
-          "the software of \(unknown.map { text($0, plan) }.joined(separator: ", ")) sends no heartbeats: "
-            + "write something at this node and try again, because the votes for that write show which nodes are up")
+          "cannot tell whether these members are up, because they send no heartbeats: "
+            + "\(unknown.map { text($0, plan) }.joined(separator: ", ")); make any write at this "
+            + "node, so that they vote if they are up, and try again")
       }
     } else {
       hints.append(
@@ -87,8 +88,8 @@ extension RotateCommand {
   private func otherwise(_ plan: Plan) -> [String] {
     guard plan.evidence.isMeasuredUp(plan.lost) else { return [] }
     return plan.stages[0].indexers.filter { plan.evidence.isSilent($0) }.map { key in
-      "did you mean \(text(key, plan))? It is \(plan.evidence.text(key)): "
-        + "\(here: "registry-admin rotate \(options.text(key)) \(options.text(plan.new))")"
+      "did you mean the member \(text(key, plan)), which is \(plan.evidence.text(key))? To replace that "
+        + "member, run \(here: "registry-admin rotate \(options.text(key)) \(options.text(plan.new))")"
     }
   }
 

@@ -74,7 +74,8 @@ struct Setup {
     if let checkpoint, try node.cannotReach(checkpoint: checkpoint) {
       throw ToolError(
         .refused,
-        "the --system key belongs to another cluster: this node has started its own cluster, and is the only member",
+        "the key given to --system belongs to another cluster: this node has started "
+          + "a cluster of its own, of which it is the only member",
         hint: Invitation.needlessHint("--system"))
     }
     try perform(setup, on: node, holding: schema.definition)
@@ -103,7 +104,9 @@ struct Setup {
         "created a new \(schema.noun) in \(path)", event: "created")
     }
     if let file = founding.schema, let own = schema.own, own.name == Definition.registry.name, !own.isRegistry {
-      Messages.warning("\(file) has the namespace \(own.name), but this database is not a registry: it has no models")
+      Messages.warning(
+        "the schema file \(file) uses the namespace \(own.name), but that does "
+          + "not make this database a registry: it has no models")
       Messages.hint(
         "to extend a registry, create one in another store without --schema, and run "
           + "`registry-admin schema set \(SafeText.word(file))`")
@@ -111,12 +114,12 @@ struct Setup {
     schema.own?.warnOfMissingPrograms(in: path)
     if node.isPrivacyUnknown {
       Messages.warning(
-        "the store's secrets do not record which registry the node belongs to, or "
-          + "whether it is private, so the node refuses unknown peers")
+        "the node refuses unknown peers, because the store's secrets do not record which "
+          + "registry the node belongs to, or whether that registry is private")
       if keys.local == keys.base {
         Messages.hint(
-          "if this node did not create the registry, delete store.db again, and "
-            + "run \(here: "registry-admin init --base KEY")"
+          "if this node had joined the registry instead of creating it, delete the new store.db, and run "
+            + "\(here: "registry-admin init --base KEY") with the registry's base key"
         )
       }
       Messages.hint(
@@ -215,10 +218,12 @@ struct Setup {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"
       if mismatch.isOtherDatabase {
-        throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
+        throw ToolError(
+          .refused, "the store holds \(held), but the schema file \(file) describes a different database",
+          hint: elsewhere)
       }
       throw ToolError(
-        .refused, "the store holds \(held), whose schema differs from \(file)",
+        .refused, "the store holds \(held), whose schema differs from the schema in the file \(file)",
         hints: [
           "to change the schema, run "
             + "\(here: "registry-admin schema set \(SafeText.word(file))"); to keep the schema, leave out --schema",

@@ -43,7 +43,9 @@ struct ProgramDownload {
     let answers = try peers.map { (peer: $0, answer: try ask($0, offset: ProgramRequest.probe.offset).answer) }
     if let (peer, _) = answers.first(where: { $0.answer == .mended }) {
       throw ToolError(
-        .refused, "\(peer.name) runs the replacement file \(request.name).mended in place of the pinned program",
+        .refused,
+        "the node \(peer.name) does not run the pinned program, but a "
+          + "replacement for it, the file \(request.name).mended",
         hint: "that file is not pinned and cannot be fetched, so copy it from that "
           + "node into \(StorePrograms.folder(ofStore: directory))")
     }

@@ -25,7 +25,10 @@ struct SchemaJob {
     @Flag(
       name: .customLong("force"),
       help:
-        "Proceed even if members lack a program, or if programs or writes may still use the collection to be dropped.")
+        """
+        Proceed even if members lack a program that the schema needs or, when you drop a \
+        collection, if programs or writes may still use that collection.
+        """)
     var isForced = false
 
     @Flag(
@@ -148,8 +151,8 @@ struct SchemaJob {
     }
     guard !shortage.lacking.isEmpty else { return }
     let text =
-      "members that lack a new program would stop when it is called; as "
-      + "far as this node knows, \(shortage.text(name))"
+      "the schema adds a program, and a member that lacks it would stop when the program "
+      + "is called; as far as this node knows, \(shortage.text(name))"
     guard !command.isForced else { return Messages.warning(text) }
     let lacked = definition.programs.filter { one in shortage.lacking.contains { $0.names.contains(one.fileName) } }
     let pins = Set(lacked.compactMap { one in one.pin.map { "\(one.fileName)=\(Hex.encode($0.bytes))" } }).sorted()
@@ -188,8 +191,9 @@ struct SchemaJob {
             : "no node runs on this store, so the other nodes will not learn of the change: start the node",
           // The same command could drop a later collection of that name.
           change.droppedName.map {
-            "the drop is still recorded; afterwards, run \(here: "registry-admin schema drop \($0)"), "
-              + "which completes the drop, or fails if the drop did not take effect"
+            "the request to drop the collection stays recorded; once it is signed, run "
+              + "\(here: "registry-admin schema drop \($0)"), which completes the drop, or fails if the request "
+              + "had no effect"
           }
             ?? "afterwards, run this command again: it reports whether the change took effect, and fills new indexes",
         ])

@@ -118,8 +118,8 @@ struct GrantCommand: AuditedCommand {
     }
     if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
       Messages.note(
-        "\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the "
-          + "name first, then make one grant with a --right for each permission"
+        "the holder \(name) also keeps \(counted(count, "earlier grant")); to replace a holder's grants, "
+          + "first revoke them all, then make one grant with a --right for each permission"
       )
     }
     if grant.isLimited, others.contains(where: { !$0.isLimited && !$0.hasExpired(at: now) }) {

@@ -70,8 +70,8 @@ struct RetentionCommand: AuditedCommand {
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {
       Messages.warning(
-        "with --keep-last 1, a large upload that fails after its first commit still moves the "
-          + "previous upload to the trash a day later; --keep-last 2 avoids this")
+        "with --keep-last 1, a large upload that fails after its first commit counts as the newest version, "
+          + "so the previous upload moves to the trash a day later; --keep-last 2 avoids this")
     }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {

@@ -52,7 +52,8 @@ struct RevokeCommand: AuditedCommand {
     guard wasGranted else {
       throw ToolError(
         .negative,
-        "this node knows of no grant for \(name); a grant that has not reached this node yet will not take effect",
+        "this node knows of no grant for the holder \(name); the revocation is recorded "
+          + "anyway, in case such a grant is still on its way from another node",
         hint:
           "\(here: "registry-admin grants") lists the names; permissions from a node's "
           + "options or permissions file must be removed at that node"

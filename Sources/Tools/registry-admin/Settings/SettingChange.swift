@@ -141,8 +141,8 @@ struct SettingChange: ParsableArguments {
           (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
         }
         Messages.warning(
-          "stop these nodes, because they can no longer receive changes from the "
-            + "private cluster, and still accept its old grants: "
+          "these nodes no longer receive changes from the private cluster, so "
+            + "they still accept its old grants; stop them: "
             + list.sorted().joined(separator: ", "))
       }
       return Unconfirmed(

@@ -84,7 +84,8 @@ struct SnapshotsCommand: ParsableCommand {
 
     @Option(
       name: .customLong("keep-within"),
-      help: ArgumentHelp("Keep the snapshots up to this age, and the last complete one.", valueName: "age"),
+      help: ArgumentHelp(
+        "Keep the snapshots that are at most this old; the newest complete snapshot is always kept.", valueName: "age"),
       transform: DurationArgument.age)
     var age: DurationArgument
 

@@ -24,7 +24,7 @@ struct OptionsCommand: ParsableCommand {
   @Option(
     name: .customLong("forget"), parsing: .unconditionalSingleValue,
     help: ArgumentHelp(
-      "Stop warning that the node runs without this protective option, such as backup; repeatable.", valueName: "option"
+      "Stop warning that the node no longer runs with this option, such as backup; repeatable.", valueName: "option"
     ),
     transform: SavedOptions.name)
   var forgotten: [String] = []
@@ -53,8 +53,8 @@ struct OptionsCommand: ParsableCommand {
     for name in forgotten {
       Messages.note(
         expected.has(name)
-          ? "the node is no longer expected to run with \(expected[name].text)"
-          : "nothing to forget: the node is not expected to run with \(name)")
+          ? "the node will no longer warn when it runs without \(expected[name].text)"
+          : "nothing to forget: the node does not warn about running without \(name)")
     }
     try show(record)
   }

@@ -41,8 +41,8 @@ struct BatchTally {
 
   var summaryOfRepeats: String? {
     repeats.map {
-      "skipped \($0.count) of \(counted(count, "request")) that had already been sent with this "
-        + "idempotency key, the first in line \($0.firstLine); use a new key to apply them again"
+      "skipped \($0.count) of \(counted(count, "request")) as already sent with this idempotency key (the "
+        + "first in line \($0.firstLine)); to apply skipped requests again, use a new key"
     }
   }
 

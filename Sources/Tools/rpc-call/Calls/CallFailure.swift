@@ -94,7 +94,8 @@ extension CallFailure {
           ? "this caller's key is \(key); the server must give that key a permission, "
             + "for example with `registry-admin grant NAME --key KEY`"
           : settings.isOfStore
-            ? "the store's own key may only read and write records; use `registry-admin` to change the members"
+            ? "rpc-call is using the key of the local store, which may only read and "
+              + "write records; use `registry-admin` to change the members"
             : "this caller's key is \(key), and changes with every run; \(Identity.hint)"
       ]
     }

@@ -402,7 +402,7 @@ final class CallRunner {
     if mayUndo {
       Messages.warning(
         "retrying \(counted(doubtCount, "call")) that \(server.place) may already have stored: "
-          + "such a write may take effect again later, and overwrite newer writes")
+          + "such a write may be applied twice, and may then overwrite newer writes")
     }
     window.rewind(marksRepeats: mayUndo)
   }

@@ -50,8 +50,8 @@ final class Load: Sendable {
     let servers = servers.withLock { $0 }
     guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
     guard !servers.hasUnnamedWrites else {
-      return "this load cannot be undone separately, because a server cannot tell the "
-        + "load's writes from other writes; see diff in hdb-view(1)"
+      return "this load cannot be undone on its own, because a server did not record which writes belong to "
+        + "the load; for other ways to undo writes, see the command diff in hdb-view(1)"
     }
     let count = servers.called.count
     let shared = isResumed ? sharedName.withLock { $0 } : nil
@@ -61,13 +61,13 @@ final class Load: Sendable {
     let limit =
       shared == nil
       ? ""
-      : "; earlier runs with this idempotency key are included only if they ran on a "
-        + "terminal, with the same first request and the same node"
+      : "; the undo also covers earlier runs with this idempotency key, but only those that ran "
+        + "on a terminal, began with the same request and called the same node"
     guard count > 1 else {
       return (isOfStore ? "" : "at the node that was called, ") + "\(command) prints the writes that undo this load"
         + limit
     }
-    return "this load was sent to \(count) nodes; to print the writes that undo each node's part, "
-      + "run \(command) first at the last node, and then at each other node" + limit
+    return "this load was sent to \(count) nodes; to print the writes that undo it, run \(command) "
+      + "at each of those nodes, beginning with the node that was called last" + limit
   }
 }

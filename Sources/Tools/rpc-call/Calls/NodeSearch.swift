@@ -37,7 +37,9 @@ enum NodeSearch {
         hint: "put hdb-view in the same folder as rpc-call, or on the PATH")
     }
     if status == ExitStatus.temporary.rawValue, servers.count > 1 {
-      throw ToolError(.temporary, "found no node that accepts calls through any of the \(servers.count) servers")
+      throw ToolError(
+        .temporary, "asked \(servers.count) servers for the nodes of the database, but found no node that accepts calls"
+      )
     }
     if status != 0 { exit(status) }
     var found: [ServerArgument] = []

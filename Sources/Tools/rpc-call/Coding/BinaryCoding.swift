@@ -121,8 +121,8 @@ struct BinaryCoding: MethodCoding {
       beganWithQuery.value.withLock { $0 = $0 ?? isQuery }
       guard !isQuery else {
         throw FormError(
-          "query options need a node that supports the method list-entry; in a "
-            + "batch, the first request must also use a query option")
+          "cannot use query options here: either the node does not support the method "
+            + "list-entry, or this is a batch whose first request has no query option")
       }
     }
     var form = requestForm
@@ -132,7 +132,7 @@ struct BinaryCoding: MethodCoding {
     switch form {
     case .nothing, .none, .json:
       guard isStrict, let json, json != .null, json != .object(JSONObject()) else { return [] }
-      throw FormError("\(kind.method) takes no request, found \(json)")
+      throw FormError("the method \(kind.method) takes no request, but was given \(json)")
     case .bytes:
       guard let json else { return [] }
       guard let text = json["value"]?.string, let bytes = Hex.decode(text) else {

@@ -183,7 +183,10 @@ final class MethodLookup {
   /// What may help when the method may not exist, or may have other types.
   var hints: [String] {
     if hasNoAnswer, isOfRegistry {
-      return ["no server answered, so the request was checked against the schema of a registry"]
+      return [
+        "no server answered, so rpc-call assumed that the database is a registry, "
+          + "and checked the request against a registry's schema"
+      ]
     }
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []

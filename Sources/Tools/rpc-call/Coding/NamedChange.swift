@@ -24,8 +24,8 @@ struct NamedChange: Sendable {
 
   var warnings: [String] {
     change.fieldsThatStoreActions.map {
-      "\($0): this object is stored as the field's value, because the field does not support set, "
-        + "add or conditions in this form; for compare-and-swap, write "
+      "the object given for the field \($0) is stored literally: set, add and conditions inside "
+        + "it are not evaluated; for compare-and-swap, write "
         + "\(JSON.string($0)):NEW,\"\(PatchSection.conditions.rawValue)\":{\(JSON.string($0)):{\"eq\":OLD}}"
     }
   }

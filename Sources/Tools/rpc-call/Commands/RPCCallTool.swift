@@ -176,8 +176,8 @@ struct RPCCallTool: ToolCommand {
       isBatch || raw || write.isGiven || requestType != nil || replyType != nil || list.list.csv && output.json
     {
       throw ValidationError(
-        "query options work only with list-COLLECTION, and cannot be combined with --batch, --raw, "
-          + "--request, --response or the options for writes; --csv cannot be combined with --json")
+        "these options cannot be combined: query options, such as --where, exclude --batch, --raw, "
+          + "--request, --response and the options for writes, and --csv excludes --json")
     }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
     try hyperschema.validate(folder: schema, option: "--schema")

@@ -61,8 +61,8 @@ struct LackingFields {
     guard !names.isEmpty else { return nil }
     let (more, them) = (names.count > 10 ? " and \(names.count - 10) more" : "", names.count > 1 ? "them" : "it")
     return
-      "the input lacks \(names.prefix(10).joined(separator: ", "))\(more), so a put clears "
-      + "\(them) in an existing record; use patch-\(collection.name) to keep \(them)"
+      "the input has no value for \(names.prefix(10).joined(separator: ", "))\(more), so a put erases \(them) "
+      + "from an existing record; to keep \(them), use the method patch-\(collection.name)"
   }
 
   private func records(of collection: RecordCollection, _ runner: CallRunner) throws -> [JSON] {

@@ -35,12 +35,13 @@ struct LoadAccount {
 
   func warnings(_ fields: [RequestField]) -> [String] {
     var found = emptyCounts.sorted { $0.key < $1.key }.map { place, count in
-      "the field \(fields[place].name) is empty in \(counted(count, "row")), where it will read as "
-        + "\(fields[place].standIn ?? ""); only a field whose type ends in ? can stay empty"
+      "the field \(fields[place].name) is empty in \(counted(count, "row")), and gets the value "
+        + "\(fields[place].standIn ?? "") there; only an optional field, whose type ends in ?, can stay empty"
     }
     if let (count, line) = repeats {
       found.append(
-        "\(counted(count, "row replaces", "rows replace")) an earlier row with the same key, first in line \(line)")
+        "\(counted(count, "row replaces", "rows replace")) an earlier row that has "
+          + "the same key; the first such duplicate is in line \(line)")
     }
     return found
       + (hasUnchecked ? ["only the first \(Self.maximumKeyCount) keys were checked for duplicates in later rows"] : [])

@@ -35,7 +35,8 @@ struct RequestMembers {
       doubtful.append(name)
       if name.field == nil, coding.kind.effect != .reads, PatchSection.isMeant(by: name.text, value) {
         refusal =
-          "there is no field \(name.text); .if and .merge must be spelled exactly so, and are allowed only in a patch"
+          "there is no field \(name.text); if you meant \".if\" or \".merge\", "
+          + "use exactly that spelling, and only in a patch"
       }
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }

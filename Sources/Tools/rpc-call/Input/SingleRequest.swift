@@ -37,8 +37,8 @@ struct SingleRequest {
     }
     if method.hasPrefix("put-"), StandardInput.kind == S_IFIFO {
       warning =
-        "the pipe on standard input is not read, so an empty record is put: "
-        + "give the record as an argument, or use --batch"
+        "ignoring the pipe on standard input, and putting an empty record; give the "
+        + "record as an argument, or pass --batch to read the pipe"
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
