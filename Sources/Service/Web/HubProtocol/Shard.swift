@@ -34,7 +34,9 @@ package struct Shard {
   package init(_ bytes: [UInt8]) throws(HubError) {
     var rest = bytes[...]
     func record() throws(HubError) -> [UInt8] {
-      guard rest.count >= 48 else { throw .bad("the list of files in the Xet shard is truncated, or exceeds 16 MiB") }
+      guard rest.count >= 48 else {
+        throw .bad("the upload's list of files (its Xet shard) is truncated, or exceeds 16 MiB")
+      }
       defer { rest = rest.dropFirst(48) }
       return Array(rest.prefix(48))
     }

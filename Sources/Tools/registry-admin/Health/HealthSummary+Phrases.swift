@@ -24,7 +24,7 @@ extension HealthSummary {
     case .quorum: return "too few indexers are voting"
     case .stalled: return "signing has stalled"
     case .bootstrap: return "no peer has sent the database yet"
-    case .joining: return "this node is not a full member"
+    case .joining: return "this node is not a voting member"
     case .recovery: return "this node must recover its own log"
     case .interrupted: return "an operation has stopped this node"
     case .store: return "this node cannot use its store"
@@ -47,7 +47,7 @@ extension HealthSummary {
     case .backup: return "the backups need attention"
     case .compaction: return "compaction keeps failing"
     case .unprotected:
-      return knowsProtections ? "this node lacks a protective option" : "the list of protective options is unreadable"
+      return knowsProtections ? "this node has lost a protection" : "the list of protective options is unreadable"
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
     case .certificate: return "the certificate needs attention"

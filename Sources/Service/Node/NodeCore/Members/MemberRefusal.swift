@@ -130,8 +130,9 @@ package struct MemberRefusal: Error {
     case .tooOld: ["upgrade that node first"]
     case .missingProgram:
       [
-        "run \(ProgramRequest.command) at that node, or, if the schema gives no sha256 for the program, copy "
-          + "the program into that node's store; the other members learn of the program within seconds"
+        "run \(ProgramRequest.command) at that node; if the schema gives no sha256 for "
+          + "the program, copy the program into that node's store instead; within seconds, "
+          + "the other members know that the node has the program"
       ]
     case .lastIndexer: ["add another indexer first"]
     case .tooMany(let excess): [excess.remedy]

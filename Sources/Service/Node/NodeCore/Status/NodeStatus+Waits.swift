@@ -12,9 +12,9 @@ extension NodeStatus {
     return [
       NodeWait(
         .notAdmitted,
-        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), since the "
-          + "registry is private: \(command)give this node's server key to `registry-admin grant "
-          + "replica --right read --key KEY`, or add the key to their --rights files",
+        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is "
+          + "private: \(command)run `registry-admin grant replica --right read --key KEY` on a member with "
+          + "this node's server key, or add that key to the members' --rights files",
         from: live.closedDoors)
     ]
   }

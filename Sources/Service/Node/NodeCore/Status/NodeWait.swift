@@ -92,7 +92,7 @@ extension NodeWait {
     case .firstNode: self.init(.firstNode, text, from: [base])
     case .indexerNode(let indexers):
       let names = indexers.map(name).joined(separator: ", ")
-      self.init(.indexerNode, "an indexer (\(names)) to acknowledge the newest writes", from: indexers)
+      self.init(.indexerNode, "an indexer (\(names)) to vote for the newest writes", from: indexers)
     case .votes(let indexers, let count): self.init(.votes, text, from: indexers, needed: count)
     case .signatures(let indexers, let count): self.init(.signatures, text, from: indexers, needed: count)
     case .indexing: self.init(.indexing, "this node to catch up with what the indexers have signed")
