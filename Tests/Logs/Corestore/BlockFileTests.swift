@@ -113,7 +113,7 @@ import Testing
     #expect(try log.get(1) == all[1] && log.get(2) == nil)
     #expect(try store.outsideFiles(of: log.key).map(\.condition) == [.damaged])
     let record = try #require(try store.cores().first)
-    #expect(try store.audit(record)[0].damage.map(\.text) == ["\(file.path) has other bytes than the log"])
+    #expect(try store.audit(record)[0].damage.map(\.text) == ["\(file.path) does not match the hashes in the log"])
     #expect(try store.repair(record).lostBlocks == [2..<3])
     #expect(try store.audit(record)[0].isSound && !log.has(2) && log.get(3) == all[3])
   }

@@ -62,7 +62,7 @@ import Testing
       if call(connect, client) != 0 { break }
     }
     #expect(errno == EAGAIN)
-    await expectRefusal("another server listens there")
+    await expectRefusal("another server is already listening on this socket")
     for descriptor in waiting + [busy] { close(descriptor) }
   }
 

@@ -100,7 +100,7 @@ import Transport
     for method in ["put-entry", "ensure-entry", "rename-entry", "delete-entry", "get-entry"] {
       for blank in ["", " ", "\n"] {
         let error = await failure { _ = try await client.connection.call(method, Array((blank + text).utf8)) }
-        #expect(error?.description == "DECODING_ERROR: The request is JSON, but this method takes a binary one")
+        #expect(error?.description == "DECODING_ERROR: The request is JSON, but this method requires a binary request")
       }
     }
     #expect(try await client.list().entries.isEmpty)

@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", "the request has no body"), ("[]", "an entry is a JSON object"), ("{", "invalid JSON at byte 1"),
+    ("", "the request has no body"), ("[]", "an entry must be a JSON object"), ("{", "invalid JSON at byte 1"),
     ("{\"type\":\"text\"}", "the field driveKey is missing"),
     ("{\"driveKey\":\"x\",\"type\":\"text\"}", "driveKey: expected a key"),
     ("{\"driveKey\":\"\(Site.drive)\",\"typ\":\"text\"}", "there is no field typ"),

@@ -22,7 +22,7 @@ import Testing
     let service = RegistryService(new.node, rights: RegistryRights(unnamedWriters: .all))
     let put = RegistryService.Call(right: .write, method: "put-account", value: Bank.account(100).utf8())
     let wait = RegistryFailure.missingBlock(
-      "The node is still fetching or checking the view, and gets its vote only after that")
+      "The node is still downloading or checking the view, and can vote only after that")
     #expect(service.respond(to: [put]) == [.failure(wait)])
     #expect(new.node.base.local?.length == 0)
 

@@ -81,7 +81,7 @@ import Testing
   @Test func aRefusalIsNamedInsteadOfItsConsequence() {
     var summary = HealthSummary(standing: .stranger, members: [], majority: 1, storedWrites: .unknown)
     summary.problems = [NodeWait(.notAdmitted, ""), NodeWait(.bootstrap, "")]
-    #expect(summary.line == "Problem: the peers do not let this node in.")
+    #expect(summary.line == "Problem: the peers deny this node access.")
   }
 
   @Test func withoutAnAnswerOnlyTheStoreCounts() {

@@ -67,7 +67,7 @@ import Testing
     try expectEnd(part, of: whole)
     #expect(part.contains { $0["indexed"] == true } && part.last?["indexed"] == false)
     #expect(part.enumerated().allSatisfy { $1["index"] == .integer(Int64($0)) })
-    let warning = "this store lacks the oldest writes, so places are counted from a later state, at system length "
+    let warning = "this store lacks the oldest writes, so the order omits them; places are counted from the point where the system log had the length "
     let drawn = try run(c, "graph")
     #expect(drawn.status == 0 && drawn.messages.contains(warning), "\(drawn.messages)")
     #expect(drawn.messages.split(separator: "\n").count == 1)
@@ -92,7 +92,7 @@ import Testing
       let other = try JSON(parsing: run(a, "explain", "--json", try name(row)).text)
       for member in ["decided", "through", "seenBy", "poll", "wait"] { #expect(explanation[member] == other[member]) }
     }
-    #expect(try run(c, "explain", try name(part[0])).text.contains("final before this order begins"))
+    #expect(try run(c, "explain", try name(part[0])).text.contains("final, and older than the part of the order shown here"))
     for arguments in [["explain"], ["graph", "--around"]] {
       let refused = try c.store.run("ab-linearize", arguments + [try name(whole[3])])
       #expect(refused.status == 1 && refused.messages.contains("is final in a place before the first one here"))

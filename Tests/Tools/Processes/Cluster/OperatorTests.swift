@@ -42,7 +42,7 @@ import Testing
     #expect(living.status == 5)
     #expect(living.messages.contains("(ben) is up") && living.messages.contains("--live"), "\(living.messages)")
     // The usual 10 s, times the factor of `admin`.
-    #expect(living.messages.contains("if it has only just failed, try again in 100 s"), "\(living.messages)")
+    #expect(living.messages.contains("if that member has only just failed, try again in 100 s"), "\(living.messages)")
 
     let (lost, silent) = (try await carla.localKey(), KeyIdentifier.encode(try await carla.localKey()))
     try carla.crash()

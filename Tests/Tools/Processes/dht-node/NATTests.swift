@@ -70,7 +70,7 @@ struct NATTests {
     #expect(
       result.lines == [
         "49737", "49738", "4000", "hc-log: error: cannot listen on 0.0.0.0:4000: address already in use",
-        "hc-log: hint: --dht-port names another UDP port", "7", "49738",
+        "hc-log: hint: choose another UDP port with --dht-port", "7", "49738",
       ], "\(result.messages)")
   }
 

@@ -81,7 +81,7 @@ import Transport
       try await server.client().close()
       // Searching the long text within the wait would use up its time before anything is read.
       try? server.process.wait(timeoutMilliseconds: 100) { _, _ in false }
-      return server.process.errors.firstRange(of: "messages were dropped: nothing read them".utf8) != nil
+      return server.process.errors.firstRange(of: "messages were dropped, because nothing was reading this output".utf8) != nil
     }
     try server.stop()
   }
@@ -276,8 +276,8 @@ import Transport
     for _ in 0..<2 { #expect(await cause(client, "dies")?.message == "the command ended before it answered") }
     #expect(await cause(client, "wrong")?.message == "the command wrote an invalid answer: not JSON")
     try await server.waitForMessage(
-      "rpc-serve: error: the command of dies ended with status 4, and will be started again")
-    try await server.waitForMessage("the command of babble wrote a line that answers no call")
+      "rpc-serve: error: the command for the method dies ended with status 4, and will be restarted")
+    try await server.waitForMessage("the command of babble wrote a line although no call was waiting for an answer")
     client.close()
     try server.stop()
   }

@@ -171,7 +171,7 @@ import Transport
     try server.stop()
     // The message appears once, no matter how many connections were refused.
     #expect(server.messages.count == 1)
-    #expect(server.messages[0].hasPrefix("rpc-serve: connection refused: too many"))
+    #expect(server.messages[0].hasPrefix("rpc-serve: connection refused: too many connections"))
   }
 
   /// All entries that were acknowledged before the process was killed exist afterwards.
