@@ -11,6 +11,10 @@ from .history import Entry, Outcome
 from .node import Node, Response
 from .processes import Result, Tools
 
+# How a tool of this release, or of an older one, says that it has read a damaged block.
+DAMAGE = ("is damaged: it", "is damaged: the block has no tree level", "is damaged: the block is not part of",
+          "is damaged: the list itself", "The store is inconsistent")
+
 
 @dataclass(frozen=True)
 class Revision:
@@ -55,7 +59,7 @@ class Caller:
         if result.status is not None:
             crashed = result.status == 2 or not 0 <= result.status <= 7
             entry.outcome = outcomes.get(result.status, "broken" if crashed else "unknown")
-        if self.node.is_rotten and any(text in result.errors for text in ("is damaged: it", "The store is inconsistent")):
+        if self.node.is_rotten and any(text in result.errors for text in DAMAGE):
             entry.outcome = "unknown"
         entry.data["by"] = " ".join([tool, *(word for word in arguments if "@unix:" not in word and "{" not in word)])
         if result.status != 0:

@@ -245,7 +245,9 @@ class Run:
 
         def is_saved() -> bool:
             Path("all.backup").unlink(missing_ok=True)
-            return not cluster.admin(node, "backup", "all.backup", *secrets).errors.count("lacks")
+            errors = cluster.admin(node, "backup", "all.backup", *secrets).errors
+            # Older releases say "lacks".
+            return not any(text in errors for text in ("is missing files", "is missing records", "lacks"))
 
         def put(node: Node, name: str) -> None:
             caller = self._caller(node)
