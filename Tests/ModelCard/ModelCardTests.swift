@@ -87,7 +87,8 @@ import Testing
     let yaml = "---\n" + String(repeating: "a: b\n", count: 40_000) + "---\n"
     #expect(html(yaml + "a") == "<p>a</p>")
     let page = html(String(repeating: "a few words\n\n", count: 20_000))
-    #expect(page.hasSuffix("<p>a few words</p><p><em>The rest of this model card is not shown. Open README.md for the full text.</em></p>"))
+    let note = "The rest of this model card is not shown. Open README.md for the full text."
+    #expect(page.hasSuffix("<p>a few words</p><p><em>\(note)</em></p>"))
     #expect(page.utf8.count < 2 * ModelCard.maximumByteCount)
   }
 

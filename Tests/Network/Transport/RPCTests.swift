@@ -236,7 +236,10 @@ import Testing
     let path = folder.file("socket")
     let first = try await TestServer(addresses: [.unix(path: path), .tcp(host: "127.0.0.1", port: 0)])
     #expect(try await first.client().call("echo", [1]) == [1])
-    await #expect(throws: TransportError.listenFailed(.unix(path: path), reason: "another server is already listening on this socket")) {
+    await #expect(
+      throws: TransportError.listenFailed(
+        .unix(path: path), reason: "another server is already listening on this socket")
+    ) {
       try await TestServer(addresses: [.unix(path: path)])
     }
     #expect(try await first.client().call("echo", [2]) == [2])

@@ -68,7 +68,7 @@ import Testing
 
   @Test func socketOfAnotherKindIsKept() async throws {
     let other = try bind(SOCK_DGRAM)
-    await expectRefusal("it is unknown whether a server listens on it")
+    await expectRefusal("it is unclear whether a server listens on it")
     close(other)
   }
 

@@ -433,7 +433,7 @@ import Transport
     await first.stop()
 
     let hidden = try await DatabaseNode.start(.init(directory: folder.path + "/hidden"))
-    #expect(await failure { _ = try await hidden.invite() }?.description.hasSuffix("listen on TCP") == true)
+    #expect(await failure { _ = try await hidden.invite() }?.description.hasSuffix("listen on a TCP address") == true)
     await hidden.stop()
   }
 }

@@ -61,7 +61,7 @@ import Testing
     ("{\"type\":\"text\"}", "the field driveKey is missing"),
     ("{\"driveKey\":\"x\",\"type\":\"text\"}", "driveKey: expected a key"),
     ("{\"driveKey\":\"\(Site.drive)\",\"typ\":\"text\"}", "there is no field typ"),
-    ("{\"name\":\"b\",\"driveKey\":\"\(Site.drive)\",\"type\":\"text\"}", "the body has the name"),
+    ("{\"name\":\"b\",\"driveKey\":\"\(Site.drive)\",\"type\":\"text\"}", "the key field name is \"b\" in the body"),
   ])
   func badBodiesAreExplained(body: String, reason: String) throws {
     let response = try Site().send("PUT", "/entries/a", body, token: Site.writer)

@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("read short", "at least 16"), ("secretsecretsecret write", "begins with read, write or admin"),
+    ("read short", "at least 16"), ("secretsecretsecret write", "must begin with read, write, admin or write:PREFIX"),
     ("write", "missing"),
     ("read “\(token)”", "letters, digits"), ("write: \(token)", "write:PREFIX"), ("admin:a/ \(token)", "write:PREFIX"),
   ])

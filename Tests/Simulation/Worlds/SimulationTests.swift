@@ -42,7 +42,8 @@ import Glibc
     let violation = #expect(throws: (any Error).self) { try unguarded.run() }
     // The checker sees the fork only in two heads of the same length. Otherwise the nodes find it, and freeze the log.
     let text = violation.map { "\($0)" } ?? ""
-    #expect(text.contains("hold different heads") || text.contains("its own log has two histories"), "\(text)")
+    #expect(
+      text.contains("hold different heads") || text.contains("its own log has two conflicting histories"), "\(text)")
   }
 
   @Test func signingAdvancesDuringTheLoad() {

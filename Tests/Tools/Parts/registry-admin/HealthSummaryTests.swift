@@ -43,11 +43,11 @@ import Testing
     var summary = cluster(.up, .up, .up)
     summary.members[0].isLocal = false
     summary.standing = .stranger
-    #expect(summary.line == "Healthy: this node is not a member, and only reads. The others sign writes.")
+    #expect(summary.line == "Healthy: this node is not a member, and only reads. Other nodes sign writes.")
     summary.standing = .removed
-    #expect(summary.line == "Healthy: this node was removed, and only reads. The others sign writes.")
+    #expect(summary.line == "Healthy: this node was removed, and only reads. Other nodes sign writes.")
     summary.waits = [NodeWait(.behind, "")]
-    #expect(summary.line == "No known problem: this node is catching up. The others sign writes.")
+    #expect(summary.line == "No known problem: this node is catching up. Other nodes sign writes.")
   }
 
   @Test func silenceStopsSigningOnlyWithoutAMajority() {
@@ -75,7 +75,7 @@ import Testing
   @Test func theGravestProblemComesFirst() {
     var summary = cluster(.up, .up, .up)
     summary.problems = [NodeWait(.backup, ""), NodeWait(.clock, ""), NodeWait(.diskFull, "")]
-    #expect(summary.line == "Problem: the disk is full (and 2 more). The others still sign writes.")
+    #expect(summary.line == "Problem: the disk is full (and 2 more). Other nodes still sign writes.")
   }
 
   @Test func aRefusalIsNamedInsteadOfItsConsequence() {

@@ -198,7 +198,9 @@ import Transport
     #expect(try copy.log("cat", key).text == "one\n")
 
     let picky = try Store().run("hc-log", replicate + ["--allow", self.nobody, key])
-    #expect(picky.status == 3 && picky.messages.contains("--allow names none"), "\(picky.messages)")
+    #expect(
+      picky.status == 3 && picky.messages.contains("none of the peers that announce the logs is allowed by --allow"),
+      "\(picky.messages)")
 
     let follower = try copy.command("hc-log", replicate + ["--live", key]).start()
     #expect(try store.log("append", "log", input: Array("two\n".utf8)).status == 0)
@@ -262,7 +264,7 @@ import Transport
     try expectWait("another node that announces this registry")
     let relay = try #require(DatagramSocket.Address(node.address))
     _ = try await announce(discoveryKey(of: KeyIdentifier.decode(base)), through: relay, dht: node.address)
-    try expectWait("an answer of the nodes that announce this registry")
+    try expectWait("an answer from the nodes that announce this registry")
     node.process.suspend()
     try expectWait("no DHT node answers")
   }

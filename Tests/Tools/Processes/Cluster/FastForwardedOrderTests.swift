@@ -46,7 +46,7 @@ import Testing
     for index in 0..<60 { try await (index % 2 == 0 ? a : b).put("early \(index)") }
     try await Cluster.expectEqualViews([a, b])
     let c = try ClusterNode(bootstrap: base, peers: [a])
-    try await c.waitForMessage("fast-forward from system length")
+    try await c.waitForMessage("fast-forward: skipping ahead in the system log from length")
     for index in 0..<6 {
       try await (index % 2 == 0 ? a : b).put("late \(index)")
       // If the late node fell behind by all these writes, it would skip them, too.
@@ -67,7 +67,9 @@ import Testing
     try expectEnd(part, of: whole)
     #expect(part.contains { $0["indexed"] == true } && part.last?["indexed"] == false)
     #expect(part.enumerated().allSatisfy { $1["index"] == .integer(Int64($0)) })
-    let warning = "this store lacks the oldest writes, so the order omits them; places are counted from the point where the system log had the length "
+    let warning =
+      "this store lacks the oldest writes, so the order omits them; "
+      + "places are counted from the point where the system log had the length "
     let drawn = try run(c, "graph")
     #expect(drawn.status == 0 && drawn.messages.contains(warning), "\(drawn.messages)")
     #expect(drawn.messages.split(separator: "\n").count == 1)
@@ -92,10 +94,13 @@ import Testing
       let other = try JSON(parsing: run(a, "explain", "--json", try name(row)).text)
       for member in ["decided", "through", "seenBy", "poll", "wait"] { #expect(explanation[member] == other[member]) }
     }
-    #expect(try run(c, "explain", try name(part[0])).text.contains("final, and older than the part of the order shown here"))
+    #expect(
+      try run(c, "explain", try name(part[0])).text.contains("final, and older than the part of the order shown here"))
     for arguments in [["explain"], ["graph", "--around"]] {
       let refused = try c.store.run("ab-linearize", arguments + [try name(whole[3])])
-      #expect(refused.status == 1 && refused.messages.contains("is final in a place before the first one here"))
+      #expect(
+        refused.status == 1
+          && refused.messages.contains("it is final, but this store lacks that older part of the order"))
     }
   }
 
@@ -127,7 +132,9 @@ import Testing
     #expect(named.status == 3 && named.messages.contains("block \(missing) of"), "\(named.messages)")
     let drawn = try run(a, "graph", "--input", "registry/local", "--input", KeyIdentifier.encode(other))
     #expect(drawn.status == 1, "\(drawn.messages)")
-    #expect(drawn.messages.contains("cannot be placed: block \(missing) is not here"), "\(drawn.messages)")
+    #expect(
+      drawn.messages.contains("and the rest of that log, because block \(missing) is not stored here"),
+      "\(drawn.messages)")
     let explained = try run(
       a, "explain", "--input", "registry/local", "--input", KeyIdentifier.encode(other), "\(other):\(missing + 2)")
     #expect(explained.status == 3, "\(explained.messages)")

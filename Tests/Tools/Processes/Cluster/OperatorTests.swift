@@ -40,7 +40,7 @@ import Testing
     try eventually("dora is heard of") { try anna.admin("rotate", "--dry-run", "--live", "ben", "dora").status == 0 }
     let living = try anna.admin("rotate", "--dry-run", "ben", "dora")
     #expect(living.status == 5)
-    #expect(living.messages.contains("(ben) is up") && living.messages.contains("--live"), "\(living.messages)")
+    #expect(living.messages.contains("(ben), is still up") && living.messages.contains("--live"), "\(living.messages)")
     // The usual 10 s, times the factor of `admin`.
     #expect(living.messages.contains("if that member has only just failed, try again in 100 s"), "\(living.messages)")
 
@@ -48,19 +48,21 @@ import Testing
     try carla.crash()
     // Once the connection has ended, the command waits until it is known that carla is silent.
     try eventually("the loss is noticed") {
-      try anna.admin("rotate", "--dry-run", "ben", "dora").messages.contains("nothing would become final")
+      try anna.admin("rotate", "--dry-run", "ben", "dora").messages.contains("writes would no longer be signed")
     }
     #expect(try anna.admin("status", "--json").text.contains(#""presence":"silent""#))
     try ben.waitUntilSilent(1)
     // Without carla and ben, anna would be alone.
     for arguments in [["rotate", "ben", "dora"], ["rotate", "--live", "ben", "dora"], ["remove-writer", "ben"]] {
       let result = try anna.admin(arguments)
-      #expect(result.status == 5 && result.messages.contains("nothing would become final"), "\(result.messages)")
+      let refusal = arguments[0] == "rotate" ? "writes would no longer be signed" : "signing would stop"
+      #expect(result.status == 5 && result.messages.contains(refusal), "\(result.messages)")
       #expect(result.messages.contains("\(silent) (carla)"))
     }
     let refused = try anna.admin("rotate", "ben", "dora")
-    #expect(refused.messages.contains("did you mean \(silent) (carla)? It is silent"), "\(refused.messages)")
-    #expect(refused.text.contains("(carla, silent, last heard of "), "\(refused.text)")
+    #expect(
+      refused.messages.contains("did you mean the member \(silent) (carla), which is silent"), "\(refused.messages)")
+    #expect(refused.text.contains("(carla, silent, last heartbeat "), "\(refused.text)")
     #expect(try await anna.status().indexerCount == 3, "nothing was appended")
 
     // `status --check` names the missing node.
@@ -92,7 +94,8 @@ import Testing
     // The replaced node has written before, so it would count as an indexer at once. It may replace another node only
     // after it has been started.
     let back = try anna.admin("rotate", "--live", "ben", silent)
-    #expect(back.status == 5 && back.messages.contains("start first: \(silent) (carla)"), "\(back.messages)")
+    #expect(
+      back.status == 5 && back.messages.contains("first start the new node \(silent) (carla)"), "\(back.messages)")
   }
 
   /// After `--force`, the message says what is still missing.
@@ -103,11 +106,11 @@ import Testing
     try anna.waitUntilSilent(2)
     let result = try anna.admin("rotate", "--force", "ben", strangerKey)
     #expect(result.status == 0 && !result.text.contains("Successfully"), "\(result.text)")
-    #expect(result.text.contains("not in effect yet:\nit waits for votes from 1 of: "), "\(result.text)")
+    #expect(result.text.contains("not in effect yet:\nit is waiting for votes from 1 of: "), "\(result.text)")
     #expect(
       try await anna.status().indexerCount == 3 || anna.admin("status").text.contains("of which 2 must vote"))
     let check = try anna.admin("status", "--check")
-    #expect(check.status == 1 && check.messages.contains("nothing becomes final"), "\(check.messages)")
+    #expect(check.status == 1 && check.messages.contains("no write can be signed"), "\(check.messages)")
   }
 
   @Test func ambiguousNamesAreRefused() async throws {

@@ -35,7 +35,7 @@ import Testing
       let bootstrap = try scenario.text("baseKey")
       let result = try order(bytes(lines), [bootstrap])
       // Anchors belong to a log that is not in the input, so nodes after one are reported and left out.
-      if result.status != 0 { #expect(result.status == 1 && result.messages.contains("waits for log entry")) }
+      if result.status != 0 { #expect(result.status == 1 && result.messages.contains("depends on log entry")) }
       let records = try result.lines.map { try JSON(parsing: $0) }
       #expect(records.last?["type"]?.string == "end")
       var seen: [String: UInt64] = [:]

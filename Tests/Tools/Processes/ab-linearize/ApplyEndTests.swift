@@ -43,7 +43,7 @@ import Testing
     let result = try process.finish()
     if verb.contains("--init"), !verb.contains("--once"), signal != SIGHUP {
       // `follow` gives the current work one second to finish.
-      #expect(result.status == 3 && result.messages.contains("within a second after the signal to end"))
+      #expect(result.status == 3 && result.messages.contains("within a second after hypertools was told to stop"))
     } else {
       #expect(result.status == 128 + signal, "\(result.messages)")
     }

@@ -54,7 +54,7 @@ import Testing
       let result = try store.run(
         "ab-linearize", order + ["--base", run.baseKey, "--encryption-key", "key"], input: run.input)
       // Anchors belong to a log that is not in the input, so nodes after one are reported and left out.
-      #expect(result.status == 0 || result.messages.contains("waits for log entry"), "\(run.name): \(result.messages)")
+      #expect(result.status == 0 || result.messages.contains("depends on log entry"), "\(run.name): \(result.messages)")
       let nodes = try nodes(result)
       #expect(result.status == 1 || nodes.count == run.count, "\(run.name)")
       #expect(try nodes.contains { try !$0.at("value").isNull }, "\(run.name)")

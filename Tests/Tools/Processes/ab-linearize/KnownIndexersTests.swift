@@ -122,7 +122,7 @@ import Testing
         continue
       }
       counts.unknown += 1
-      #expect(final.isEmpty && order.messages.contains("do not name the indexers"), "\(name)")
+      #expect(final.isEmpty && order.messages.contains("do not say who the indexers of their base are"), "\(name)")
       guard counts.unknown == 1 else { continue }
       let node = "\(try records[0].text("core")):1"
       let explained = try JSON(

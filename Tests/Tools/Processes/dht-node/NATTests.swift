@@ -33,7 +33,7 @@ struct NATTests {
     let result = try Self.run(
       """
       dht 4; machine a 101 \(client); machine b 102 \(server); node b
-      \(isPossible ? "await \(call)" : "\(call) 2>&1 | grep -c 'cannot be reached directly\\|behind random NATs'"); echo $?
+      \(isPossible ? "await \(call)" : "\(call) 2>&1 | grep -c 'cannot be reached directly\\|behind NATs that choose random ports'"); echo $?
       """)
     #expect(result.lines == (isPossible ? ["0"] : ["2", "0"]), "\(result.messages)")
   }
@@ -44,7 +44,7 @@ struct NATTests {
       dht 4; number=100
       for kind in open forwarded firewall cone random; do machine $kind $((++number)) $kind; node $kind; done
       for kind in open forwarded firewall cone random; do reachable $kind; done
-      registry-admin status --store firewall | grep -c '^reachable .*firewall.*let UDP port 49737 through$'
+      registry-admin status --store firewall | grep -c '^reachable .*firewall.*open UDP port 49737$'
       grep -c 'reachable: yes, at 10.91.0.102, UDP port 49737$' forwarded.log
       """)
     #expect(

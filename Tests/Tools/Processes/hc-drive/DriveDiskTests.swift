@@ -38,7 +38,7 @@ import Testing
       problems() { registry-admin status --store b --json | jq -r '[.problems[].reason] | join(" ")'; }
       head -c 16M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null; problems
       curl -s --unix-socket web localhost/metrics | grep -c '^hypertools_disk_free_bytes [0-9]'
-      fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'stays for deleting'; problems
+      fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'is reserved for deleting'; problems
       for n in $(seq 50); do rpc-call --server $(at a) --wait-signed put-entry "$(entries $n $n)" || echo failed; done
       hc-drive delete --server $(at b) --yes me/m >/dev/null; echo $?
       await rpc-call --server $(at b) --wait-signed put-entry "$(entries 1 1)"; await test -e b/reserve
@@ -90,10 +90,10 @@ import Testing
       mkdir -m 700 disk/node; ln -s disk/node a; member a --drives --open-write
       head -c 14M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
       rpc-call -q --store a --wait-signed delete-entry '{"name":"me/m"}' >/dev/null
-      await sh -c "registry-admin status -s a | grep 'space on the disk.*the trash takes up to 14 MiB'"
+      await sh -c "registry-admin status -s a | grep 'space on the disk.*the trash uses up to 14 MiB'"
       head -c 20M /dev/urandom >m/w
-      hc-drive publish -s a m me/other 2>&1 | grep -c 'the trash takes'
-      hc-drive publish -s laptop --server $(at a) m me/other 2>&1 | grep -c 'the disk lacks.*the trash takes'
+      hc-drive publish -s a m me/other 2>&1 | grep -c 'the trash uses'
+      hc-drive publish -s laptop --server $(at a) m me/other 2>&1 | grep -c 'the disk lacks.*the trash uses'
       kill $(jobs -p); wait
       """)
     #expect(result.lines == ["1", "1"], "\(result.messages)")

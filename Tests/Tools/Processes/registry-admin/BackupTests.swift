@@ -31,7 +31,7 @@ import Testing
     for (number, arguments) in [[], ["--as-writer"]].enumerated() {
       let target = store.folder.file("restored \(number)")
       let dry = try store.run("registry-admin", ["restore", "--storage", target, "--dry-run", file] + arguments)
-      #expect(dry.status == 0 && dry.text.contains("sound"), "\(dry.messages)")
+      #expect(dry.status == 0 && dry.text.contains("the backup is intact"), "\(dry.messages)")
       #expect(access(target, F_OK) != 0)
       let result = try store.run("registry-admin", ["restore", "--storage", target, file] + arguments)
       #expect(result.status == 0, "\(result.messages)")

@@ -31,7 +31,7 @@ import Testing
       #expect(result.messages.contains(cluster[1].name), "\(result.messages)")
       // `rotate` replaces a lost member, which has no running program that could stop.
       #expect(result.messages.contains(cluster[2].name) == (arguments[0] == "remove-writer"))
-      #expect(result.messages.contains("may not know the operation remove-writer"))
+      #expect(result.messages.contains("may not support the operation remove-writer"))
     }
     #expect(cluster[0].node.base.local?.length == length)
     #expect(try cluster[0].admin("confirm", cluster[1].name, cluster[2].name).status == 0)

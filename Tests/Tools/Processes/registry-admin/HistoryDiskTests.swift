@@ -18,8 +18,8 @@ import Testing
       done
       \(preparation)
       cat /dev/zero >disk/filler 2>/dev/null
-      is_refused() { rpc-call --server $peer put-entry "$(entries 1 1)" 2>refusal; grep -q 'are history' refusal; }
-      await is_refused; grep 'are history' refusal
+      is_refused() { rpc-call --server $peer put-entry "$(entries 1 1)" 2>refusal; grep -q 'history takes up' refusal; }
+      await is_refused; grep 'history takes up' refusal
       registry-admin status --json | jq -r '.problems[] | select(.reason == "disk-full").text'
       kill $(jobs -p) 2>/dev/null; wait
       """
@@ -31,7 +31,8 @@ import Testing
 
   @Test func aFullDiskNamesTheHistoryAndItsCommand() throws {
     for line in try messages(after: "") {
-      #expect(line.contains("MiB of the store are history: `registry-admin compact --keep-changes N`"))
+      #expect(line.contains("history takes up about "))
+      #expect(line.contains("MiB of the store: `registry-admin compact --keep-changes N`"))
       #expect(!line.contains("models"))
     }
   }

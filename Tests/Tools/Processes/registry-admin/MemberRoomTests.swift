@@ -40,10 +40,10 @@ import Testing
       member d; cat /dev/zero >b/filler 2>/dev/null
       is_full() { cat /dev/zero >>b/filler 2>/dev/null; registry-admin status --store a --json | grep -q disk-full; }
       await is_full
-      registry-admin add-writer --store a --dry-run d 2>&1 | grep -c 'warning: .*(b) has no space left'
+      registry-admin add-writer --store a --dry-run d 2>&1 | grep -c 'warning: .*(b) has a full disk'
       registry-admin remove-writer --store a c 2>refusal; echo $? $(grep -c 'signing would stop.*(b)' refusal)
       registry-admin rotate --store a --live c d >/dev/null 2>refusal; echo $? $(grep -c 'signing would stop.*(b)' refusal)
-      registry-admin remove-writer --store a --dry-run b >/dev/null 2>messages; echo $? $(grep -c 'no space' messages)
+      registry-admin remove-writer --store a --dry-run b >/dev/null 2>messages; echo $? $(grep -c 'full disk\\|no disk space' messages)
       """)
     #expect(result.text == "1\n5 1\n5 1\n0 0\n", "\(result.messages)")
   }

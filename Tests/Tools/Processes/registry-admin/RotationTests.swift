@@ -48,7 +48,7 @@ import Testing
     #expect(try cluster[0].admin("add-writer", late.name).status == 0)
     let result = try cluster[0].admin("remove-writer", late.name)
     #expect(result.status == 0)
-    #expect(result.messages.contains("withdrawn before it wrote anything"))
+    #expect(result.messages.contains("the removed node has never written anything"))
     #expect(try cluster[0].admin("status").text.contains("withdrawn"))
     #expect(try cluster[0].admin("remove-writer", late.name).status == 5)
     // Under the rules of the base, it may still become an indexer when it writes, and must then be removed again.
@@ -75,7 +75,7 @@ import Testing
     // No node is running that could say which writers are online. With --seen-within, recent blocks count instead.
     let blind = try cluster[0].admin("rotate", lost.name, new.name)
     #expect(blind.status == 5 && blind.messages.contains("only this node is known to be up"), "\(blind.messages)")
-    #expect(blind.messages.contains("start this one") && blind.messages.contains("--seen-within 10m"))
+    #expect(blind.messages.contains("start this node") && blind.messages.contains("--seen-within 10m"))
     let dry = try cluster[0].admin("rotate", lost.name, new.name, "--seen-within", "10m", "--dry-run", "--json")
     #expect(dry.status == 0, "\(dry.messages)")
     let plan = try JSON(parsing: dry.output)

@@ -49,8 +49,8 @@ import Testing
 
     let late = try cluster[0].admin("status", "--wait-indexed", "--timeout", "300ms")
     #expect(late.status == 3 && late.text.isEmpty)
-    #expect(late.messages.contains("not indexed within 300ms"))
-    #expect(late.messages.contains("hint: waits for votes from 1 of: "), "\(late.messages)")
+    #expect(late.messages.contains("timed out after 300ms: the node has not finished indexing and signing"))
+    #expect(late.messages.contains("hint: the node waits for votes from 1 of: "), "\(late.messages)")
     #expect(try cluster[0].admin("status", "--wait-synced", "--timeout", "10m").status == 0, "all is here")
 
     // The wait ends as soon as the others have voted.
@@ -69,11 +69,14 @@ import Testing
     let late = try cluster.join()
     let result = try late.admin("status", "--wait-synced", "--timeout", "100ms")
     #expect(result.status == 3)
-    #expect(result.messages.contains("not synced") && result.messages.contains("the registry's first log"))
+    #expect(
+      result.messages.contains("not synced")
+        && result.messages.contains("the log of the node that created the registry"))
     // The environment can set the timeout, as for every tool.
     let time = ["HYPERTOOLS_TIMEOUT": "150ms"]
     let set = try late.store.run("registry-admin", ["status", "--wait-synced"], environment: time)
-    #expect(set.status == 3 && set.messages.contains("not synced within 150ms"), "\(set.messages)")
+    #expect(
+      set.status == 3 && set.messages.contains("timed out after 150ms: the node has not synced"), "\(set.messages)")
     #expect(try late.store.run("ab-linearize", ["status", "--wait-indexed"], environment: time).status == 3)
     try cluster.settle()
     #expect(try late.admin("status", "--wait-synced", "--timeout", "10m").status == 0)

@@ -89,7 +89,9 @@ import Testing
     #expect(linearize[0]["core"]?.string == cluster[1].name)
     let checked = try store.run("ab-linearize", ["status", "--check"])
     #expect(checked.status == 1)
-    #expect(checked.text.contains("the rest of \(cluster[1].name), which is not accepted: two conflicting signatures"))
+    #expect(
+      checked.text.contains(
+        "the rest of the log of \(cluster[1].name), which is rejected: the log has two conflicting signatures"))
     #expect(try store.run("ab-linearize", ["status", "--wait-synced", "--timeout", "1ms"]).status == 3)
     // A removed writer is ignored.
     let healthy = try RegistryCluster(2)
@@ -172,7 +174,9 @@ import Testing
     for _ in 0..<24 { #expect(try store.admin("status", "--wait-synced", "--timeout", "1ms").status == 3) }
     let result = try store.admin("status", "--wait-synced", "--timeout", "300ms")
     #expect(result.status == 3 && result.text.isEmpty)
-    #expect(result.messages.contains("not synced within 300ms") && result.messages.contains("to answer"))
+    #expect(
+      result.messages.contains("timed out after 300ms: the node has not synced")
+        && result.messages.contains("to answer"))
     // Both commands wait for the node in vain, so they run side by side.
     let text = try store.command("registry-admin", ["status"]).start()
     let status = try store.status()

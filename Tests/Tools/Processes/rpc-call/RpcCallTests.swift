@@ -36,8 +36,9 @@ import Testing
     let identity = server.folder.file("identity")
     try #require(try rpcCall(["--make-identity", identity]).status == 0)
     let result = try server.call("--identity", identity, "--retries", "0", "echo")
-    #expect(result.status == 3 && result.messages.contains("an --identity each"), "\(result.messages)")
-    #expect(!result.messages.contains("is the server running?"))
+    #expect(
+      result.status == 3 && result.messages.contains("each concurrent caller its own --identity"), "\(result.messages)")
+    #expect(!result.messages.contains("check that the server is running"))
   }
 
   @Test func bytesPassUnchanged() throws {
@@ -147,7 +148,7 @@ import Testing
     #expect(!good.isEmpty && good.count <= 1000 && !rest.isEmpty)
     #expect(Array(good) == good.indices.map { "{\"ok\":true,\"name\":\"model \($0)\"}" })
     // The message says what was done, and how to continue.
-    #expect(result.messages.contains("`tail -n +\(good.count + 1)` prints the others"), "\(result.messages)")
+    #expect(result.messages.contains("`tail -n +\(good.count + 1)` prints the remaining lines"), "\(result.messages)")
     for (number, line) in zip(good.count..., rest) {
       #expect(line.hasPrefix("{\"ok\":false,\"name\":\"model \(number)\"") && line.contains("CHANNEL_CLOSED"))
     }

@@ -44,7 +44,9 @@ import Transport
     #expect(try status.finish().status == 0)
     late.close()
     client.close()
-    #expect(server.messages.count == 2 && server.messages[0].contains("too many open files; the limit for this process is 40"))
+    #expect(
+      server.messages.count == 2 && server.messages[0].contains("too many open files; the limit for this process is 40")
+    )
     try await server.expectSound()
   }
 }

@@ -96,7 +96,8 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "true", "v1", "v2", "true", "true", "v1", "another change came first", "\(!isLimited)", "\(isLimited)", "", "",
+        "true", "v1", "v2", "true", "true", "v1", "another change was made first", "\(!isLimited)", "\(isLimited)", "",
+        "",
       ])
     try server.stop()
   }
@@ -120,7 +121,7 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "This model is in the trash.", "404", "\(!isLimited)", "1", "nlp/gone has 2 versions back.", "v1", "", "",
+        "This model is in the trash.", "404", "\(!isLimited)", "1", "Restored 2 versions of nlp/gone.", "v1", "", "",
       ])
     try server.stop()
   }
@@ -173,7 +174,8 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "this node knows no earlier version of production", "true", "Close", "true", "true", "false", "true", "",
+        "this node does not know the previous version of the branch production", "true", "Close", "true", "true",
+        "false", "true", "",
       ])
     try server.stop()
   }
@@ -217,7 +219,7 @@ struct ReleasePageTests {
       seen.push(refused.join())
       """)
     let absent: [Substring] = ["There is no such model now.", "true"]
-    let odd: [Substring] = ["Clients of a model hub do not take this name", "true"]
+    let odd: [Substring] = ["Hub clients cannot use this name", "true"]
     #expect(seen == Array([["v2"], odd, absent, absent, absent, [""]].joined()))
     try server.stop()
   }
@@ -252,8 +254,8 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "This version is in the trash.", "false", "true", "v1", "enter a free name instead",
-        "nlp/second has 1 version back.",
+        "This version is in the trash.", "false", "true", "v1", "enter the new OWNER/NAME for the restored model",
+        "Restored 1 version of nlp/second.",
       ])
     try server.stop()
   }

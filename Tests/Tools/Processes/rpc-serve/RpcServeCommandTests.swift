@@ -81,7 +81,8 @@ import Transport
       try await server.client().close()
       // Searching the long text within the wait would use up its time before anything is read.
       try? server.process.wait(timeoutMilliseconds: 100) { _, _ in false }
-      return server.process.errors.firstRange(of: "messages were dropped, because nothing was reading this output".utf8) != nil
+      return server.process.errors.firstRange(of: "messages were dropped, because nothing was reading this output".utf8)
+        != nil
     }
     try server.stop()
   }
@@ -118,7 +119,7 @@ import Transport
       }
       #expect(code == "COMMAND_TIMEOUT", "\(method)")
     }
-    try await server.waitForMessage("the command of mute did not answer in time")
+    try await server.waitForMessage("the command for the method mute did not answer in time")
     client.close()
     try server.stop()
   }
@@ -277,7 +278,8 @@ import Transport
     #expect(await cause(client, "wrong")?.message == "the command wrote an invalid answer: not JSON")
     try await server.waitForMessage(
       "rpc-serve: error: the command for the method dies ended with status 4, and will be restarted")
-    try await server.waitForMessage("the command of babble wrote a line although no call was waiting for an answer")
+    try await server.waitForMessage(
+      "the command for the method babble wrote a line although no call was waiting for an answer")
     client.close()
     try server.stop()
   }

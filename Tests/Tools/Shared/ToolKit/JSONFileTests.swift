@@ -10,7 +10,7 @@ import Testing
     ("{\n  \"a\": 1,\n}", "file:3: invalid JSON at byte 12: trailing comma", []),
     ("[1,]", "file:1: invalid JSON at byte 3: trailing comma", []),
     ("// types\n{}", "file:1: invalid JSON at byte 0: expected a value", ["JSON has no comments"]),
-    ("{\n# types\n}", "file:2: invalid JSON at byte 2: expected a member name", ["JSON has no comments"]),
+    ("{\n# types\n}", "file:2: invalid JSON at byte 2: expected a field name", ["JSON has no comments"]),
     ("```json\n{}\n```", "file:1: invalid JSON at byte 0: expected a value", []),
     ("{\"a\": NaN}", "file:1: invalid JSON at byte 6: expected a value", []),
     ("{a: 1}", "file:1: invalid JSON at byte 1: expected a field name in double quotes", []),
