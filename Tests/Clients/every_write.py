@@ -337,7 +337,8 @@ def try_behind(cases):
 
 def try_repeat(title, case, name):
     if not case.state:
-        if "takes no idempotency" not in (answer := case.send(name, "a", "k")).text.lower():
+        answer = case.send(name, "a", "k")
+        if not re.search("cannot have an idempotency key|does not support Idempotency-Key", answer.text):
             print(f"does not refuse a key: {title}: {answer}")
         return
     case.before(name)
