@@ -21,7 +21,7 @@ struct CompactCommand: AuditedCommand {
   @Option(
     name: .customLong("before"),
     help: ArgumentHelp(
-      "Delete only the history from before the view had this many blocks (instead of --keep-changes).",
+      "Delete only the history that is older than this length of the view (instead of --keep-changes).",
       valueName: "length"))
   var firstState: UInt64?
 
