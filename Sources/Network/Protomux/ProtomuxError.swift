@@ -30,13 +30,18 @@ extension ProtomuxError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .decoding(let error): "malformed frame: \(error)"
-    case .invalidOpen(let identifier, let count): "Invalid open message: id \(identifier) with \(count) ids known"
-    case .invalidReject(let identifier): "Invalid reject message: channel id \(identifier) is not waiting for an answer"
-    case .nestedBatch: "malformed frame: a batch inside a batch"
+    case .invalidOpen(let identifier, let count):
+      "Invalid open message: the other side opened a channel with the id \(identifier), "
+        + "which is already in use or out of sequence (known ids: \(count))"
+    case .invalidReject(let identifier):
+      "Invalid reject message: the other side rejected channel "
+        + "\(identifier), but no request to open that channel is pending"
+    case .nestedBatch: "malformed frame: the other side nested one batch of messages inside another"
     case .tooManyChannels(let limit): "the other side opened more than \(limit) channels"
     case .tooManyWaitingBytes(let limit): "the other side sent more than \(limit) bytes on channels that are not open"
     case .tooManyMessages(let limit): "the other side sent more than \(limit) messages in one frame"
-    case .duplicateChannel(let key): "duplicate channel: \(key.protocolName) is open already"
+    case .duplicateChannel(let key):
+      "duplicate channel: this connection already has an open \(key.protocolName) channel with the same id"
     case .channelClosed: "the channel is closed"
     case .messageTooLong(let limit, let found):
       "cannot send a message of \(found) bytes, because the limit is \(limit) bytes"

@@ -80,7 +80,7 @@ extension TransportError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .connectFailed(.dht, let reason): dhtFailure?.description ?? reason
-    case .connectTimeout(.dht, let time): "the server could not be found and reached through the DHT within \(time) ms"
+    case .connectTimeout(.dht, let time): "connecting to the server through the DHT timed out after \(time) ms"
     case .connectFailed(let address, let reason): "cannot connect to \(address): \(reason)"
     case .connectTimeout(let address, let time): "cannot connect to \(address): no answer within \(time) ms"
     case .listenFailed(let address, let reason): "cannot listen on \(address): \(reason)"
@@ -92,8 +92,10 @@ extension TransportError: CustomStringConvertible {
     case .closed: "the connection was closed"
     case .notAdmitted: "the other side's key is not allowed to connect"
     case .duplicate: "closed as a duplicate of another connection to the same peer"
-    case .tooMuchOutput(let limit): "the other side left more than \(limit) bytes unread"
-    case .tooMuchInput(let limit): "partly received messages exceed the memory limit of \(limit) bytes"
+    case .tooMuchOutput(let limit):
+      "the other side reads too slowly: more than \(limit) bytes are waiting to be sent to it"
+    case .tooMuchInput(let limit):
+      "too much data is arriving at once: the buffers for incomplete messages exceed their limit of \(limit) bytes"
     case .system(let text): text
     }
   }

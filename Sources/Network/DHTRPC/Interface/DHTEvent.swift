@@ -100,7 +100,7 @@ extension DHTError: CustomStringConvertible {
     case .closed: "this DHT node is closed"
     case .busy: "too many DHT requests are already pending"
     case .noNodes: "no DHT node was found"
-    case .noTokens: "no DHT node gave permission to store a value"
+    case .noTokens: "cannot store the value, because no DHT node replied with the token that is needed to store it"
     case .refused(let code): "the DHT nodes refused the request with error \(code)"
     }
   }

@@ -75,7 +75,7 @@ extension ConnectError: CustomStringConvertible {
     case .noAnswer: "the key is announced in the DHT, but its server does not answer"
     case .otherVersion: "the server speaks another version of HyperDHT"
     case .refused(let error): "the server refuses the connection with error \(error.rawValue)"
-    case .noStream: "the server offers no UDX stream"
+    case .noStream: "the server answers in the DHT, but does not offer a connection over UDP (a UDX stream)"
     case .unreachable: "the server answers in the DHT, but cannot be reached directly"
     case .cancelled: "cancelled"
     }

@@ -147,7 +147,7 @@ public final class CorePeer {
     let message: HandshakeMessage
     do { message = try HandshakeMessage(decoding: handshake.span.bytes) } catch { throw .decoding(error) }
     guard constantTimeEqual(message.capability, expectedCapability) else {
-      throw .violation("the other side opened a log without proving that it knows the key")
+      throw .violation("the other side asked for a log, but failed to prove that it knows the log's public key")
     }
     guard !isClosed else { return }
     understandsSeeks = message.seeks

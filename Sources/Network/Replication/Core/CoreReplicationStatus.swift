@@ -121,10 +121,10 @@ extension CoreReplicationStatus.Wait: CustomStringConvertible {
       "waits for a peer to send the newest blocks, up to \(length)"
     case .blocks(let range, let count, let peers): "waits for \(text(count, of: range)) from \(text(peers))"
     case .holder(let range, let count): "waits for a peer that has \(text(count, of: range))"
-    case .reorg(let fork, let peer): "waits for peer \(peer) to show where its fork \(fork) begins"
+    case .reorg(let fork, let peer): "waits for peer \(peer) to show where the log was truncated (fork \(fork))"
     case .seek(let bytes): "waits to find the block that contains byte \(bytes)"
     case .store(let reason): "waits for the store: \(reason)"
-    case .frozen: "accepts no more data: two conflicting signatures exist"
+    case .frozen: "accepts no more data: the log's owner signed two conflicting histories"
     }
   }
 }

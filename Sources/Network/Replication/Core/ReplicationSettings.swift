@@ -94,7 +94,9 @@ extension ReplicationError: CustomStringConvertible {
     switch self {
     case .cancelled: "the request was cancelled"
     case .closed: "the log is no longer replicated"
-    case .frozen: "two conflicting signatures exist for this log; ask its owner which copy to keep"
+    case .frozen:
+      "this log accepts no more data, because its owner signed two "
+        + "conflicting histories; ask the owner which copy to keep"
     case .outOfRange: "the block index or byte offset is out of range for any log"
     case .tooManyRequests(let limit): "more than \(limit) requests are pending; retry when some have been answered"
     case .store(let reason): "the store failed: \(reason)"

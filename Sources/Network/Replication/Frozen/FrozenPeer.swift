@@ -47,7 +47,8 @@ final class FrozenPeer {
     let message: FrozenHandshake
     do { message = try FrozenHandshake(decoding: handshake.span.bytes) } catch { throw .decoding(error) }
     guard constantTimeEqual(message.capability, expectedCapability) else {
-      throw .violation("the other side opened a frozen log without proving that it knows the key")
+      throw .violation(
+        "the other side asked for blocks of a frozen log, but failed to prove that it knows the log's public key")
     }
     length = message.length
     isOpen = !isClosed

@@ -72,7 +72,8 @@ package struct CopiedOrder {
   private func begin(at length: UInt64) throws -> (start: GraphStart, epochs: [IndexerEpoch]) {
     let bee = Hyperbee(system.log)
     guard let first = try length == 0 ? SystemInfo() : SystemView.info(at: length, bee) else {
-      throw AutobaseError.corrupt("the system log has no complete state at length \(length)")
+      throw AutobaseError.corrupt(
+        "the system log is damaged: at length \(length), it does not end with a summary of the base's state")
     }
     let epochs = try IndexerEpoch.list(bee, length: system.log.length, info, from: length, bootstrap: system.baseKey)
     return (try GraphStart(bee, at: length, first, indexers: first.members == 0 ? [system.baseKey] : nil), epochs)

@@ -50,7 +50,9 @@ struct AppliedTip {
       guard let sequence = LinearizerUpdate.sequence(ofRecordKey: entry.key) else { continue }
       if records.isEmpty { first = sequence }
       guard sequence == next else {
-        throw AutobaseError.corrupt("expected local record \(next), found record \(sequence)")
+        throw AutobaseError.corrupt(
+          "this node's list of the log entries that it has applied is damaged: "
+            + "expected item \(next), but found item \(sequence)")
       }
       records.append(try LinearizerUpdate(decoding: entry.value))
       effects.append(.other)

@@ -54,7 +54,9 @@ extension Autobase {
       let node = update.indexed[k]
       if node.batch > 1 { continue }
       shift(node)
-      guard record < tip.count else { throw AutobaseError.corrupt("records of applied log entries are missing") }
+      guard record < tip.count else {
+        throw AutobaseError.corrupt("this node's list of the log entries that it has applied is incomplete")
+      }
       if tip[record].indexers {
         round.cut = k + 1
         return

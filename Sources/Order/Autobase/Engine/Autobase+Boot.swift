@@ -232,7 +232,8 @@ extension Autobase {
       try truncate(encryption, to: info.encryptionLength)
       for view in userViews where view.length < info.length(of: view) {
         throw AutobaseError.corrupt(
-          "the view \(view.name) has only \(view.length) blocks, fewer than its indexed length")
+          "the view \(view.name) is missing blocks: it has only "
+            + "\(view.length), but the system log says that it has more")
       }
       guard system.length == length else {
         throw AutobaseError.corrupt("the system log has only \(system.length) blocks, but should have \(length)")

@@ -35,9 +35,12 @@ extension AutobaseError: CustomStringConvertible {
     case .viewNotWritable(let name): "View \(name) can only be written inside the apply function"
     case .unknownView(let name): "No view named \(name) was opened"
     case .truncationOfSignedBlocks(let name, let length, let signed):
-      "View \(name) cannot be truncated to \(length): \(signed) blocks are signed"
+      "View \(name) cannot be truncated to length \(length), because its first "
+        + "\(signed) blocks are signed and cannot be removed"
     case .lastIndexer: "Not allowed to remove the last indexer"
-    case .upgradeRequired(let version): "Autobase upgrade required: the system log has format version \(version)"
+    case .upgradeRequired(let version):
+      "Autobase upgrade required: the system log has format version "
+        + "\(version), which this version of hypertools cannot read"
     case .interrupted(let reason): "Interrupted by the apply function: \(reason)"
     case .closed: "Autobase is closing"
     case .manifestUnknown(let key): "The manifest of the log \(key) has not been received yet"

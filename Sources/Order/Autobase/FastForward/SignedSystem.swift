@@ -31,11 +31,14 @@ struct SignedSystem {
   ) throws -> [[UInt8]]? {
     guard core.version >= 2 else { return [] }
     guard let linked = core.linked?.first else {
-      throw AutobaseError.corrupt("the system log \(core.key) does not refer to an encryption log")
+      throw AutobaseError.corrupt(
+        "the system log \(core.key) is invalid: its manifest does not name "
+          + "the log that holds the base's encryption data")
     }
     guard let log = try needs.core(linked, 1, "the encryption log", in: storage)?.signedLog else { return nil }
     guard log.length <= maximumReplacementCount else {
-      throw AutobaseError.corrupt("the encryption log \(linked) is too long")
+      throw AutobaseError.corrupt(
+        "the log \(linked), which holds the base's encryption data, has more blocks than hypertools supports")
     }
     let blocks = try (0..<log.length).compactMap { index in
       try needs.read(linked, "the encryption log") { try log.block(at: index) }
@@ -49,7 +52,8 @@ struct SignedSystem {
       return nil
     }
     guard let found, found.members > 0 else {
-      throw AutobaseError.corrupt("the system log \(core.key) does not end with a complete state")
+      throw AutobaseError.corrupt(
+        "the system log \(core.key) is invalid: it does not end with a valid summary of the base's state")
     }
     return found
   }

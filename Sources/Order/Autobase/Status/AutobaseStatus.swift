@@ -164,17 +164,18 @@ extension AutobaseStatus.Wait: CustomStringConvertible {
     case .votes(let keys, let needed): "votes from \(needed) of: \(names(keys))"
     case .signatures(let keys, let needed): "signatures from \(needed) of: \(names(keys))"
     case .blocks(let node, let writer?):
-      "the log of \(names([node.key])) up to length \(node.length), to which \(names([writer])) refers"
+      "the log of \(names([node.key])) up to length \(node.length), because "
+        + "a log entry of \(names([writer])) depends on it"
     case .blocks(let node, nil):
       "the log of \(names([node.key])) up to length \(node.length), which peers have announced"
     case .frozen(let node):
       "the rest of the log of \(names([node.key])), which is ignored: block "
         + "\(node.length - 1) is not a valid log entry of this base"
     case .conflict(let key):
-      "the rest of the log of \(names([key])), which is rejected: the log has two conflicting signatures"
+      "the rest of the log of \(names([key])), which is rejected: its writer signed two conflicting histories"
     case .obstacle(let obstacle): "\(obstacle)"
     case .indexing(let length):
-      "the system log to be indexed here up to length \(length), which the indexers have already signed"
+      "this node to catch up with the indexers, who have signed the system log up to length \(length)"
     }
   }
 }

@@ -17,7 +17,8 @@ package final class SignedStart {
 
     fileprivate init(_ system: PartialLog) throws {
       guard let info = try SignedStart.info(of: system), !info.indexers.isEmpty else {
-        throw AutobaseError.corrupt("the system log has no complete state at length \(system.length)")
+        throw AutobaseError.corrupt(
+          "the system log is damaged: at length \(system.length), it does not list the indexers")
       }
       (self.system, self.info) = (system, info)
       members = Dictionary(try SystemView.members(in: Hyperbee(system)).map { ($0.key, $0.member) }) { $1 }

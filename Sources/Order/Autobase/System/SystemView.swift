@@ -37,7 +37,9 @@ final class SystemView {
   func info(at length: UInt64) throws -> SystemInfo {
     if length == 0 { return SystemInfo() }
     guard let info = try Self.info(at: length, bee) else {
-      throw AutobaseError.corrupt("block \(length - 1) of the system log is not an info record")
+      throw AutobaseError.corrupt(
+        "the system log is damaged: block \(length - 1) should hold a summary "
+          + "of the base's state, but holds something else")
     }
     return info
   }

@@ -40,7 +40,7 @@ extension ClassicError: CustomStringConvertible {
         + keys.map(\.description).joined(separator: ", ")
     case .notAnInput(let key): "\(key) is not an input of the base"
     case .notWritable(let key):
-      key.map { "input \($0) cannot be written here" }
+      key.map { "cannot append to input \($0), because that log is read-only here" }
         ?? "the base has no local input, so you must specify the input to append to"
     case .alreadyStarted: "the base has already been started"
     case .batchOutOfDate: "the inputs or outputs of the base have changed since this batch began: start the batch again"

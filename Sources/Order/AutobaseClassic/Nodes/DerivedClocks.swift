@@ -85,7 +85,9 @@ final class DerivedClocks {
     for head in message.heads where head.length > 0 {
       guard let other = roster.index(of: head.key) else { continue }
       if other == column {
-        if head.length > seq { throw columns[column].input.malformed(seq, "its clock says that it depends on itself") }
+        if head.length > seq {
+          throw columns[column].input.malformed(seq, "it lists itself among the log entries that it depends on")
+        }
         continue
       }
       let length = min(head.length, columns[other].input.frozenLength ?? .max)

@@ -41,8 +41,8 @@ final class KeyTable {
     guard pointer.offset < UInt64(list.count) else {
       throw ClassicError.malformed(
         key: key, seq: seq,
-        reason: "it refers to key \(pointer.offset) of block \(pointer.seq), but the "
-          + "key list of that block has length \(list.count)")
+        reason: "it refers to key number \(pointer.offset) in the list of keys in block "
+          + "\(pointer.seq), but the length of that list is only \(list.count)")
     }
     return list[Int(pointer.offset)]
   }

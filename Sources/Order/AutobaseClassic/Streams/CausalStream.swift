@@ -102,11 +102,13 @@ public struct CausalStream {
     guard let old = heads[column] else { preconditionFailure("a head that was passed is there") }
     if batch == column && !old.batch.isFirst {
       guard old.seq > 0 else {
-        throw cursors[column].input.malformed(old.seq, "its batch would begin before the start of the log")
+        throw cursors[column].input.malformed(
+          old.seq, "it claims to be part of a batch of log entries that begins before the start of the log")
       }
       let head = try load(column, old.seq - 1)
       guard head.batch.index == old.batch.index - 1, head.batch.rest == old.batch.rest + 1 else {
-        throw cursors[column].input.malformed(head.seq, "it does not continue its batch")
+        throw cursors[column].input.malformed(
+          head.seq, "its position in a batch of log entries does not fit the position of the next block")
       }
       heads[column] = head
     } else {

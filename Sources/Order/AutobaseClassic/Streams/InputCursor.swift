@@ -56,11 +56,12 @@ struct InputCursor {
       return head(seq, entry.value, entry.batch, clock)
     }
     let (end, isTooLarge) = seq.addingReportingOverflow(entry.batch.rest)
-    if isTooLarge { throw input.malformed(seq, "the length of its batch is out of range") }
+    if isTooLarge { throw input.malformed(seq, "it claims to be part of an impossibly long batch of log entries") }
     if batchEnd?.seq != end {
       let last = try input.log.classicBlock(at: end, of: input.key)
       guard let clock = try decoder??.decode(last, at: end).clock else {
-        throw input.malformed(seq, "block \(end) is not the end of its batch")
+        throw input.malformed(
+          seq, "it says that its batch of log entries ends at block \(end), but no batch ends there")
       }
       batchEnd = (end, clock)
     }
@@ -92,7 +93,7 @@ struct InputCursor {
   /// Finds the batch of a message. Messages count down to the end of their batch: … 3, 2, 1.
   private func measureBatch(_ message: OplogMessage, at seq: UInt64) throws -> Range<UInt64> {
     guard message.batch > 0, message.batch <= UInt64.max - seq else {
-      throw input.malformed(seq, "its position in the batch is invalid")
+      throw input.malformed(seq, "it claims an impossible position in its batch of log entries")
     }
     var (start, batch) = (seq, message.batch)
     while start > 0 {

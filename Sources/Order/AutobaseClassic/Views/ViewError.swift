@@ -29,8 +29,8 @@ extension ViewError: CustomStringConvertible {
       "the batch that contains log entry \(sequence) of input \(key) is "
         + "incomplete; fetch the rest of the batch and update again"
     case .notAnOutput(let key):
-      "the log \(key) cannot be the local output, because it is an input or contains something "
-        + "other than a view; use an empty log, or a log with a stored view"
+      "cannot store the view in the log \(key), because that log is an input or contains other data; "
+        + "as the local output, use an empty log or a log that already holds a view"
     case .outputChanged(let key):
       "another process is writing to the local output \(key); only one process at a time may update it"
     case .baseClosed:

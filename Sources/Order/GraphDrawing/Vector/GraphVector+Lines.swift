@@ -6,7 +6,7 @@ extension GraphVector {
     let direction = isNewestFirst ? "the newest first" : "from top to bottom"
     var text = "\(graph.rows.count) log entries of \(graph.lanes.count) writers in their order, \(direction)"
     let folded = graph.folds.reduce(0) { $0 + $1.nodes }
-    if folded > 0 { text += ", and \(GraphText.number(folded)) more that are folded" }
+    if folded > 0 { text += ", and \(GraphText.number(folded)) more that are not drawn individually" }
     text +=
       ". Lanes: " + graph.lanes.prefix(50).map { "\(names($0.key)) (\($0.role.rawValue))" }.joined(separator: ", ")
     if graph.lanes.count > 50 { text += " and others" }

@@ -54,14 +54,14 @@ package struct ModelRestoration {
     guard try isNewEntry || !table.refs(of: name).isEmpty else {
       throw BackupFailure(
         .refused,
-        "the registry already has an entry named \(name), which points to "
-          + "a plain drive, not to a model with versions",
+        "cannot restore the model \(name), because its name is taken by a "
+          + "registry entry that points to a drive without versions",
         hint: "delete that entry first, and then restore the model again")
     }
     if isNewEntry, let moved = try table.newName(of: name), !TrashItem.isPlace(moved), try registry.has(moved) {
       reporter.warning(
-        "the model \(name) was renamed to \(moved); clients that use the old "
-          + "name will now get the restored model instead")
+        "the name \(name) now belongs to the restored model, and no longer "
+          + "redirects clients to the renamed model \(moved)")
     }
     try Publication.check(name, isMirror: model.isMirror, in: table)
     // Refuses a node that keeps no files.
@@ -124,8 +124,8 @@ package struct ModelRestoration {
         throw BackupFailure(
           .temporary,
           "some versions of \(name) are stored only on other nodes (\(names)), and not all of those nodes answer",
-          hint: "run the command again when \(here: "registry-admin status") shows "
-            + "each of those nodes as either up or silent")
+          hint: "wait until those nodes are up again, or until "
+            + "\(here: "registry-admin status") reports them as silent, and then run the command again")
       }
       reporter.note("some versions are stored only on other nodes (\(names)), so their files were not checked")
     }
@@ -150,8 +150,8 @@ package struct ModelRestoration {
       if present == nil { moves.append(.init(ref.name, isTag: ref.isTag, from: nil, to: ref.id)) }
       guard let present, present.id != ref.id else { continue }
       reporter.warning(
-        "the branch or tag \(ref.name) keeps pointing to version \(present.id.short), "
-          + "although in the snapshot it points to \(ref.id.short)")
+        "the branch or tag \(ref.name) is not restored, because it already exists: it points to version "
+          + "\(present.id.short) in the registry, but to \(ref.id.short) in the snapshot")
     }
     if try table.refs(of: name).isEmpty, !model.isMirror, !moves.contains(where: { $0.ref == ModelOperation.main }),
       model.versions.count == 1

@@ -55,9 +55,9 @@ package struct NewCluster {
   private static func completeness(of store: Corestore) throws -> Completeness {
     guard let found = try Completeness(store), found.hasRecords else {
       throw BackupFailure(
-        .integrity, "the backup is missing records, because its node had not yet downloaded the whole view",
-        hint: "take another backup, or restore this backup without --new-cluster and connect "
-          + "the restored node to a node that has the missing records")
+        .integrity, "the backup is missing records, because it was made before the node had downloaded all of them",
+        hint: "take another backup; or restore this backup without --new-cluster, and let "
+          + "the restored node download the missing records from a peer")
     }
     return found
   }

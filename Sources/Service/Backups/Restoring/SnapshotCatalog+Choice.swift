@@ -44,14 +44,15 @@ extension SnapshotCatalog {
       let summary = snapshot.summary
       if summary?.facts.cluster != lines[0].last?.summary?.facts.cluster {
         reporter.warning(
-          "snapshot \(snapshot.number) was made by a cluster that was itself restored from a "
-            + "backup; the repository \(path) also contains snapshots of another cluster")
+          "the repository \(path) holds snapshots of more than one cluster; using snapshot "
+            + "\(snapshot.number), whose cluster was created by restoring a backup")
       }
       if let later = lines[0].drop(while: { $0.path != snapshot.path }).first(where: {
         $0.summary?.time ?? 0 > summary?.time ?? 0
       }) {
         reporter.warning(
-          "snapshot \(later.number) was made later, but is not used, because it has fewer signed changes")
+          "snapshot \(later.number) is not used: although it was made later, it "
+            + "contains fewer signed changes than the chosen snapshot")
       }
       return snapshot
     }

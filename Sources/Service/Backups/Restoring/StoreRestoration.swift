@@ -125,7 +125,8 @@ package struct StoreRestoration {
     case .writer:
       if manifest.base == nil {
         throw BackupFailure(
-          .refused, "the backup holds no registry, so there is no writer to replace", hint: keepingKeys)
+          .refused, "--as-writer replaces a member of a database, but the backup contains no database",
+          hint: keepingKeys)
       }
     case .newCluster:
       guard manifest.base != nil else {
@@ -147,7 +148,9 @@ package struct StoreRestoration {
     guard let log = manifest.localLog else {
       guard manifest.hasSecrets else {
         throw BackupFailure(
-          .refused, "the backup contains no secret keys, so the restored store could not write to its logs")
+          .refused,
+          "cannot use --resurrect: the backup does not contain the secret keys that "
+            + "the restored store would need to write to its logs")
       }
       guard !isForced else { return }
       throw BackupFailure(
@@ -161,17 +164,17 @@ package struct StoreRestoration {
     }
     let length = "the backup has \(counted(log.length, "block")) of that log"
     let advice = [
-      "if any peer has more of the writer's log than the backup has, the next "
-        + "write would fork the log and ruin it permanently",
-      "run `registry-admin status --json` on every other node: the storedLength of "
-        + "\(name(log.key)) shows how many blocks of the writer's log that node has",
+      "if a peer has blocks of the old node's log that the backup lacks, the restored node would "
+        + "write different blocks in their place, which ruins the log permanently",
+      "to see how many blocks of the old node's log each peer has, run `registry-admin status --json` "
+        + "at every other node, and read the field storedLength of \(name(log.key))",
       "it is safer to restore with --as-writer, which creates a new node that replaces the old writer",
     ]
     guard let beyond else {
       throw BackupFailure(
         .refused,
-        "--resurrect requires --beyond LENGTH, the length of the longest "
-          + "copy of the old node's log at any peer; \(length)",
+        "--resurrect requires --beyond LENGTH, where LENGTH is the largest number of "
+          + "blocks that any peer has of the old node's log; \(length)",
         hints: advice)
     }
     guard beyond <= log.length else {
@@ -182,7 +185,9 @@ package struct StoreRestoration {
     }
     guard isForced else {
       throw BackupFailure(
-        .refused, "--resurrect requires --force, because it could fork the writer's log; \(length)",
+        .refused,
+        "--resurrect requires --force, because it can ruin the old node's log if "
+          + "a peer has more blocks than the backup; \(length)",
         hints: ["pass --force only after you have checked all peers, and only if the old node will never run again"]
           + advice)
     }

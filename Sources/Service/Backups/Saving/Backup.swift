@@ -119,7 +119,8 @@ package struct Backup {
       } catch let error as StoreError where folder == target && error.fullPath == nil {
         throw BackupFailure(
           .localIO,
-          "cannot make a temporary copy of the database in \(folder), the only folder with enough space: \(error)",
+          "the backup needs a temporary copy of the database; only the folder "
+            + "\(folder) has enough space, but copying to it failed: \(error)",
           hint: hint)
       } catch {
         guard let path = error.fullPath, WorkPlace.isCopy(path, in: folder) else { throw error }

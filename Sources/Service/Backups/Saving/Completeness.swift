@@ -75,8 +75,8 @@ package struct Completeness {
     warnOfFiles(in: "the backup", reporter)
     if !lacking.isEmpty {
       reporter.hint(
-        "to include all files, back up a node that runs with --drives and "
-          + "without --keep, after it has finished downloading them")
+        "for a complete backup, use a node that keeps all files: start it with --drives "
+          + "and without --keep, and wait until it has downloaded the files")
     }
     guard !hasRecords else { return }
     reporter.warning("the backup is missing records, so a node that is restored from it must download them from a peer")

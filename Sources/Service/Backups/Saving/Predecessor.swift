@@ -35,7 +35,7 @@ struct Predecessor {
     let reader = try BackupReader(path: path)
     let old = reader.manifest
     guard old.base != nil else { return nil }
-    guard old.base == new.base else { return "the old backup's registry, which is not in this store" }
+    guard old.base == new.base else { return "the database that the old backup contains" }
     if let name = programs.first(where: { old.programs.contains($0) && !new.programs.contains($0) }) {
       return "the program \(name)"
     }

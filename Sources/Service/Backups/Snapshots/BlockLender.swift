@@ -52,7 +52,8 @@ final class BlockLender {
     } catch {
       let count = fetched.values.joined().reduce(0) { $0 + $1.count }
       reporter.warning(
-        "could not remove up to \(counted(count, "block")) that the node downloaded only for this backup: \(error)")
+        "the node downloaded data only for this backup, and could not delete it "
+          + "afterwards (up to \(counted(count, "block"))): \(error)")
     }
   }
 

@@ -51,8 +51,8 @@ package struct SnapshotCatalog {
     isUncertain = fullPath != nil
     guard let fullPath else { return }
     reporter.warning(
-      "cannot check whether the snapshots' histories have diverged, because "
-        + "\(fullPath) has no space to unpack a database")
+      "cannot check whether the snapshots contain conflicting histories: the check must "
+        + "unpack a database in \(fullPath), which has too little free space")
     reporter.hint("set TMPDIR to a folder with more free space")
   }
 

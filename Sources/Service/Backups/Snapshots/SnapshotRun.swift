@@ -96,7 +96,8 @@ package final class SnapshotRun {
     let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
     let remedy =
       Room.isTight(directory)
-      ? "free some space in \(directory), because the node downloads the missing files into its store to back them up"
+      ? "free some space in \(directory): the node must download the missing "
+        + "files to that folder before it can back them up"
       : "back up again while this node is running and connected to a peer that has the missing files"
     throw BackupFailure(
       draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) was saved, but it \(flaw)",
@@ -113,7 +114,7 @@ package final class SnapshotRun {
     guard entry.mountPoint.hasPrefix(point == "/" ? point : point + "/"), entry.mountPoint != point else {
       entry.mountPoint = point
       if wasUsed, try repository.snapshots().isEmpty {
-        reporter.warning("\(path) had snapshots, and is empty now: its disk may not be mounted")
+        reporter.warning("the disk of \(path) may not be mounted: the folder held snapshots earlier, but has none now")
       }
       return nil
     }
