@@ -71,7 +71,7 @@ extension DatabaseError: CustomStringConvertible {
     case .invalidKey(let reason): "Invalid key: \(reason)"
     case .readOnly: "Instance is not writable, refusing to commit"
     case .changed: "Database has changed, refusing to commit"
-    case .truncated: "Database was truncated; update it before reading further"
+    case .truncated: "The log of the database was truncated while it was open; call update() before reading further"
     case .closed: "Hyperdb is closed"
     case .transactionNeedsMainInstance: "Can only make transactions on main instance"
     }

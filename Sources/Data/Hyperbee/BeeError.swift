@@ -23,8 +23,8 @@ extension BeeError: CustomStringConvertible {
     case .invalidBlock(let sequence, let reason): "Decoded message is not valid: block \(sequence): \(reason)"
     case .readOnly: "Hyperbee is marked as read-only"
     case .logChanged(let expectedLength, let foundLength, let expectedEpoch, let foundEpoch):
-      "The log has changed: length \(foundLength) instead of \(expectedLength), "
-        + "epoch \(foundEpoch) instead of \(expectedEpoch)"
+      "The log was appended to or truncated while a batch or iterator was open (its length was "
+        + "\(expectedLength) and is now \(foundLength); its epoch was \(expectedEpoch) and is now \(foundEpoch))"
     case .batchClosed: "Batch is closed"
     case .liveReverse: "Cannot have both live and reverse enabled"
     case .watchNeedsMainInstance: "Can only watch the main bee instance"

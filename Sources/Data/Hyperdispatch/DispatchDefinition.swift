@@ -22,7 +22,8 @@ public struct DispatchDefinition: Sendable, Hashable {
   public init(_ json: JSON) throws(DispatchError) {
     self.init(version: try json.count("version"), offset: try json.count("offset"))
     guard let list = json["schema"]?.array else {
-      throw DispatchError("Not a dispatch definition: schema is not a list")
+      throw DispatchError(
+        "The definition of the operations (dispatch.json) is invalid: the field \"schema\" must be a list")
     }
     for item in list {
       operations.append(
@@ -72,14 +73,17 @@ public struct OperationDefinition: Sendable, Hashable {
 extension JSON {
   fileprivate func count(_ name: String) throws(DispatchError) -> Int {
     guard let value = self[name]?.integer, (0...Int64(Int32.max)).contains(value) else {
-      throw DispatchError("Not a dispatch definition: \(name) is not a number from 0 to \(Int32.max)")
+      throw DispatchError(
+        "The definition of the operations (dispatch.json) is invalid: the field "
+          + "\"\(name)\" must be an integer from 0 to \(Int32.max)")
     }
     return Int(value)
   }
 
   fileprivate func text(_ name: String) throws(DispatchError) -> String {
     guard let text = self[name]?.string else {
-      throw DispatchError("Not a dispatch definition: \(name) is not a string")
+      throw DispatchError(
+        "The definition of the operations (dispatch.json) is invalid: the field \"\(name)\" must be a string")
     }
     return text
   }

@@ -36,7 +36,8 @@ public struct Router<Context, Result> {
       return try call(operation.id, operation.value, context)
     }
     guard case .object(let record) = message, let id = record["id"].unsigned else {
-      throw DispatchError("Not an operation: \(message.kind) has no id")
+      throw DispatchError(
+        "Invalid operation: expected an object with a numeric field \"id\", found \(message.kind) without that field")
     }
     return try call(id, record["value"], context)
   }

@@ -39,7 +39,8 @@ extension DriveError: CustomStringConvertible {
     case .notWritable: "the drive cannot be written here: this store does not have its key pair"
     case .contentsChanged: "another process wrote to the drive at the same time"
     case .notAVersion(let length):
-      "\(length) is not a version of the drive, because it falls in the middle of a batch of changes"
+      "the drive has no version \(length), because that number falls in the "
+        + "middle of a group of changes that were written together"
     case .nothingKnown: "no peer has sent any data of the drive yet"
     case .contentMissing(let path): "some blocks of the file \(path) are not in this store"
     case .notATruncation(let version, let current):

@@ -69,8 +69,8 @@ public final class Schema: Sendable {
         options.maps[name] = { value in
           if !isTold.exchange(true, ordering: .relaxed) {
             warn(
-              "values of an older schema version are shown as they were written, because only "
-                + "the application has the function \(name) that converts them")
+              "values that were written with an older schema version are shown unconverted: converting them "
+                + "requires the application's function \(name), which hypertools does not have")
           }
           return value
         }
@@ -197,7 +197,8 @@ extension Schema {
     guard let framed = framedTypes[name] else { return nil }
     let subject = framed.isExactly(name) ? name : "\(name) contains \(framed), which"
     return SchemaError(
-      "\(subject) is a framed versioned type (from hyperschema 1.25), and hypertools does not support such types")
+      "\(subject) is a kind of type that hypertools does not support: a "
+        + "\"framed\" versioned type, introduced in hyperschema 1.25")
   }
 }
 

@@ -72,7 +72,7 @@ extension StoreError: CustomStringConvertible {
     case .missing(let path): ("no store at \(path)", "create the store first, or check the path")
     case .newerSchema(let path, let found, let supported):
       (
-        "\(path) has schema version \(found), but this version of hypertools reads only versions up to \(supported)",
+        "\(path) has format version \(found), but this version of hypertools reads only versions up to \(supported)",
         "upgrade hypertools"
       )
     case .corrupt(let path, let detail):
@@ -86,7 +86,8 @@ extension StoreError: CustomStringConvertible {
     case .system(let path, let operation, let detail): ("cannot \(operation) \(path): \(detail)", nil)
     case .otherPrimaryKey(let path):
       (
-        "\(path) was created with a different primary key",
+        "the store \(path) was created with a different primary key (the "
+          + "secret from which the keys of its logs are derived)",
         "open the store without giving a primary key, or choose another directory"
       )
     case .secretsMissing(let path):

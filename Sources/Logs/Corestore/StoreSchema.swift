@@ -24,9 +24,9 @@ extension SchemaDifference: CustomStringConvertible {
   /// A one-line message.
   public var description: String {
     switch kind {
-    case .foreign: "the \(type) \(name) was not created by hypertools"
-    case .changed: "the \(type) \(name) was changed"
-    case .missing: "the \(type) \(name) is missing"
+    case .foreign: "the SQLite \(type) \(name) was not created by hypertools"
+    case .changed: "the SQLite \(type) \(name) was changed"
+    case .missing: "the SQLite \(type) \(name) is missing"
     }
   }
 }

@@ -189,7 +189,7 @@ public struct DatabaseBuilder {
   private func key(_ description: JSON, _ collection: CollectionDefinition) throws(DatabaseError) -> IndexKey {
     guard case .array? = description["key"] else {
       guard let type = description["key"]?["type"], let map = description["key"]?["map"] else {
-        throw .malformed("the field key must be a list, or an object with type and map")
+        throw .malformed("the field \"key\" must be a list, or an object with the fields \"type\" and \"map\"")
       }
       return .mapped(type: type, map: map)
     }

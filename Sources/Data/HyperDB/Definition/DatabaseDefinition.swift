@@ -68,7 +68,7 @@ extension JSON {
       throw .malformed("\(name) is missing")
     }
     guard let number = member.integer, (0...Int64(Int32.max)).contains(number) else {
-      throw .malformed("\(name) is out of range")
+      throw .malformed("the field \"\(name)\" must be an integer from 0 to \(Int32.max)")
     }
     return Int(number)
   }
@@ -81,7 +81,7 @@ extension JSON {
   }
 
   func texts(_ name: String) throws(DatabaseError) -> [String] {
-    guard let items = self[name]?.array else { throw .malformed("\(name) is not a list") }
+    guard let items = self[name]?.array else { throw .malformed("the field \"\(name)\" must be a list") }
     var texts: [String] = []
     for item in items {
       guard let text = item.string else { throw .malformed("\(name) contains an item that is not a string") }
@@ -91,7 +91,7 @@ extension JSON {
   }
 
   func text(_ name: String) throws(DatabaseError) -> String {
-    guard let text = self[name]?.string else { throw .malformed("\(name) is not a string") }
+    guard let text = self[name]?.string else { throw .malformed("the field \"\(name)\" must be a string") }
     return text
   }
 }

@@ -8,7 +8,7 @@ extension DatabaseEntry {
       switch json["type"]?.integer {
       case 1: self.init(name: name, namespace: namespace, kind: .collection(try CollectionDefinition(json)))
       case 2: self.init(name: name, namespace: namespace, kind: .index(try IndexDefinition(json)))
-      default: throw .malformed("the field type must be 1 (a collection) or 2 (an index)")
+      default: throw .malformed("the field \"type\" must be 1 (a collection) or 2 (an index)")
       }
     } catch {
       guard case .malformed(let what) = error else { throw error }
@@ -60,7 +60,7 @@ extension IndexDefinition {
       key = .fields(try json.texts("key"))
     } else {
       guard let type = json["key"]?["type"], let map = json["key"]?["map"] else {
-        throw .malformed("the field key must be a list, or an object with type and map")
+        throw .malformed("the field \"key\" must be a list, or an object with the fields \"type\" and \"map\"")
       }
       key = .mapped(type: type, map: map)
     }

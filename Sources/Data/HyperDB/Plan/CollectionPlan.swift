@@ -72,7 +72,7 @@ final class CollectionPlan: Sendable {
       version = try reader.uint()
     }
     guard case .object(let decoded) = try encoding.decode(from: &reader) else {
-      throw DatabaseError.invalidKey("\(name) is not a collection of objects")
+      throw DatabaseError.invalidKey("a stored record of the collection \(name) is not an object")
     }
     guard decoded.layout === layout else { return try complete(decoded, key: bytes, version: version) }
     var values = decoded.values

@@ -115,7 +115,7 @@ struct DatabaseCompiler {
       return fields
     }
     guard let list = type["fields"]?.array else {
-      throw .malformed("the key type of a mapped index is invalid: \(type)")
+      throw .malformed("an index whose keys are computed by a map function has an invalid key type: \(type)")
     }
     for (position, item) in list.enumerated() {
       let name = try item.text("name")

@@ -77,7 +77,8 @@ extension TreeRead: CompactCodable {
     for bit in 0..<4 { bounds.append(flags >> bit & 1 == 1 ? try reader.buffer() : nil) }
     let (skipped, count) = (try reader.uint(), try reader.uint())
     guard flags < 64, skipped <= Self.maximumSkippedCount, count <= Self.maximumCount else {
-      throw .invalid("Invalid read request: skip \(skipped), count \(count), flags \(flags)")
+      throw .invalid(
+        "Invalid read request: a parameter is out of range (skip \(skipped), count \(count), flags \(flags))")
     }
     self.init(KeyRange(gt: bounds[0], gte: bounds[1], lt: bounds[2], lte: bounds[3]), count: Int(count))
     (reverse, followsValues, skippedCount) = (flags & 16 != 0, flags & 32 != 0, Int(skipped))

@@ -28,7 +28,7 @@ struct Block {
       throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "malformed node")
     }
     guard let index, let key else {
-      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "index or key is missing")
+      throw Hyperbee2.refusal(of: bytes, at: sequence, otherwise: "the block lacks its key or its B-tree index")
     }
     self.index = index
     keyRange = key

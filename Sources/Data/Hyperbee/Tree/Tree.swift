@@ -42,12 +42,15 @@ struct Tree {
   /// - Throws: see ``node(at:)``.
   func load(_ address: NodeAddress) throws -> BTreeNode {
     guard let node = try block(at: address.sequence).level(at: address.offset) else {
-      throw BeeError.invalidBlock(sequence: address.sequence, reason: "the block has no tree level \(address.offset)")
+      throw BeeError.invalidBlock(
+        sequence: address.sequence,
+        reason: "the B-tree refers to node \(address.offset) of this block, but the block has no such node")
     }
     guard node.children.isEmpty || (node.children.count == node.keys.count + 1 && node.children.count > 1) else {
       throw BeeError.invalidBlock(
         sequence: address.sequence,
-        reason: "level \(address.offset) has \(node.keys.count) keys and \(node.children.count) children")
+        reason: "B-tree node \(address.offset) has an invalid number of keys "
+          + "(\(node.keys.count)) or children (\(node.children.count))")
     }
     return node
   }
@@ -58,7 +61,9 @@ struct Tree {
         expectedLength: version, foundLength: log.length, expectedEpoch: epoch, foundEpoch: log.epoch)
     }
     guard sequence > 0, sequence < version else {
-      throw BeeError.invalidBlock(sequence: sequence, reason: "the block is not part of version \(version) of the tree")
+      throw BeeError.invalidBlock(
+        sequence: sequence,
+        reason: "version \(version) of the B-tree refers to this block, which is not one of that version's data blocks")
     }
     return try Block(decoding: log.block(at: sequence), sequence: sequence)
   }

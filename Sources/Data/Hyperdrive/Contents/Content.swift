@@ -158,7 +158,7 @@ public struct ContentReader {
       let block = try block(pieces[next].block)
       guard UInt64(block.count) == pieces[next].byteCount else {
         throw DriveError.damagedBlockMap(
-          reason: "block \(pieces[next].block) does not have the size that the list records")
+          reason: "the size of block \(pieces[next].block) differs from its size in the list")
       }
       blocks = .named(pieces, next: next + 1)
       return block

@@ -80,7 +80,7 @@ extension DriveEntry {
     metadata = value["metadata"] ?? .null
     guard let blob = value["blob"], !blob.isNull else { return }
     guard let blob = Blob(blob) else {
-      throw .damagedEntry(path, reason: "its metadata has no valid offset and length for the contents")
+      throw .damagedEntry(path, reason: "its metadata does not give a valid location for the file's contents")
     }
     self.blob = blob
   }

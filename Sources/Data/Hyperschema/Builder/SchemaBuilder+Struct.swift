@@ -65,7 +65,8 @@ extension SchemaBuilder {
   ) throws(SchemaError) -> Int {
     let position = try json.small("flagsPosition") ?? StructDefinition.defaultFlagsPosition(fields)
     guard position < max(fields.count, 1) else {
-      throw .malformed("\(fullName): flagsPosition \(position) is not the position of a field")
+      throw .malformed(
+        "in the struct \(fullName), \"flagsPosition\" is \(position), but the struct has no field at that position")
     }
     if dialect.checksLayout, let first = fields.firstIndex(where: \.hasFlag), position > first {
       throw SchemaError(

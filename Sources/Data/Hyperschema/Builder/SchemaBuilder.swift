@@ -59,7 +59,11 @@ public struct SchemaBuilder {
     let hasConstant = description["fields"]?.array?.contains { $0["constant"] != .none } == true
     guard !hasConstant, description["framed"] != true,
       indexes[fullName].map({ definition.types[$0].hasNewerLayout }) != true
-    else { throw SchemaError("\(fullName): the schema builder does not support constants or framed versioned types") }
+    else {
+      throw SchemaError(
+        "Cannot build the type \(fullName): the schema builder does not support constant "
+          + "fields, or the \"framed\" versioned types of hyperschema 1.25")
+    }
     let kind: TypeDefinition.Kind
     if let target = description["alias"]?.truthy {
       kind = try alias(target, fullName, previous)
@@ -139,14 +143,18 @@ public struct SchemaBuilder {
   }
 
   func described(_ json: JSON, _ member: String, _ fullName: String) throws(SchemaError) -> String {
-    guard let text = json[member]?.string else { throw .malformed("\(fullName): \(member) is not a string") }
+    guard let text = json[member]?.string else {
+      throw .malformed("in the type \(fullName), the field \"\(member)\" must be a string")
+    }
     return text
   }
 
   private mutating func alias(
     _ target: JSON, _ fullName: String, _ previous: TypeDefinition.Kind?
   ) throws(SchemaError) -> TypeDefinition.Kind {
-    guard let target = target.string else { throw .malformed("\(fullName): alias is not a string") }
+    guard let target = target.string else {
+      throw .malformed("in the type \(fullName), the field \"alias\" must be a string")
+    }
     guard let previous else { return .alias(target: target, version: bump()) }
     guard case .alias(let old, _) = previous, old.isExactly(target) else {
       throw SchemaError("Remapping an alias: \(fullName)")
@@ -157,7 +165,7 @@ public struct SchemaBuilder {
   private mutating func enumeration(
     _ keys: JSON, _ json: JSON, _ fullName: String, _ previous: TypeDefinition.Kind?
   ) throws(SchemaError) -> TypeDefinition.Kind {
-    guard let list = keys.array else { throw .malformed("\(fullName): enum is not a list") }
+    guard let list = keys.array else { throw .malformed("in the type \(fullName), the field \"enum\" must be a list") }
     var result = EnumDefinition(
       offset: try json.small("offset") ?? 1, keys: [],
       strings: dialect.listsEnumStrings ? try json.flag("strings", of: fullName) ?? false : nil)
@@ -171,7 +179,7 @@ public struct SchemaBuilder {
     }
     for (i, item) in list.enumerated() {
       guard let key = item.string ?? item["key"]?.string else {
-        throw .malformed("\(fullName): key \(i) is not a string")
+        throw .malformed("in the enum \(fullName), the key at position \(i) must be a string")
       }
       if i < before.count {
         guard before[i].key.isExactly(key) else {
@@ -186,7 +194,9 @@ public struct SchemaBuilder {
   }
 
   private func versioned(_ versions: JSON, _ fullName: String) throws(SchemaError) -> TypeDefinition.Kind {
-    guard let list = versions.array else { throw .malformed("\(fullName): versions is not a list") }
+    guard let list = versions.array else {
+      throw .malformed("in the type \(fullName), the field \"versions\" must be a list")
+    }
     var result: [VersionDefinition] = []
     for item in list {
       result.append(

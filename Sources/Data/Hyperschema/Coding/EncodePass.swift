@@ -164,7 +164,9 @@ extension EnumPlan {
       }
       return offset + UInt64(index)
     }
-    guard let number = value.double else { throw .typeMismatch(expected: "the number of a key", found: value.kind) }
+    guard let number = value.double else {
+      throw .typeMismatch(expected: "the number of an enum value", found: value.kind)
+    }
     guard number >= 0 else { throw .notPositive }
     guard let exact = value.unsigned, exact < offset + UInt64(keys.count) else { throw .unknownEnum("\(number)") }
     return exact

@@ -83,12 +83,12 @@ extension EnumDefinition {
 
 extension StructDefinition {
   init(_ json: JSON) throws(SchemaError) {
-    guard let list = json["fields"]?.array else { throw SchemaError("fields is not a list") }
+    guard let list = json["fields"]?.array else { throw SchemaError("the field \"fields\" must be a list") }
     var fields: [FieldDefinition] = []
     for field in list { fields.append(try FieldDefinition(field)) }
     let position = try json.small("flagsPosition") ?? Self.defaultFlagsPosition(fields)
     guard (-1..<max(fields.count, 1)).contains(position) else {
-      throw SchemaError("flagsPosition \(position) is out of range")
+      throw SchemaError("\"flagsPosition\" is \(position), but the struct has no field at that position")
     }
     self.init(compact: try json.flag("compact") ?? false, flagsPosition: position, fields: fields)
   }
@@ -112,7 +112,8 @@ extension FieldDefinition {
       ![required, array, record, inline].contains(true)
     else {
       throw SchemaError(
-        "the constant \(name) must be an optional field with a single boolean, integer, text or null as its value")
+        "the constant field \(name) is invalid: its value must be a boolean, an integer, a string or "
+          + "null, and it must not set \"required\", \"array\", \"record\" or \"inline\"")
     }
     constant = .some(value)
   }

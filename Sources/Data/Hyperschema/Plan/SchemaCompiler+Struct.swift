@@ -18,7 +18,11 @@ extension SchemaCompiler {
       fields.append(try plan(field, of: name, &bits, visiting: visiting.union([ExactText(name)])))
     }
     // JavaScript numbers hold integers of at most 53 bits.
-    guard bits <= 53 else { throw SchemaError("Struct \(name) needs \(bits) flag bits, but the limit is 53") }
+    guard bits <= 53 else {
+      throw SchemaError(
+        "The struct \(name) has too many optional or bit-sized fields: they need \(bits) flag bits, but the limit is 53"
+      )
+    }
     let first = structure.fields.firstIndex(where: \.hasFlag)
     let always = first.map { i in
       structure.fields[..<i].allSatisfy { $0.constant != .none || $0.version == structure.fields[i].version }

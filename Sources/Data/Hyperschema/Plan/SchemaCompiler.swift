@@ -95,7 +95,7 @@ struct SchemaCompiler {
     depth += 1
     defer { depth -= 1 }
     if bitWidth(ofType: name) != nil {
-      throw SchemaError("The type \(name) is allowed only for a field of a struct, but is used in \(context)")
+      throw SchemaError("The type \(name) cannot be used in \(context): only a field of a struct can have this type")
     }
     guard let type = types[name] else {
       guard let node = Node(builtIn: name, dialect) else {

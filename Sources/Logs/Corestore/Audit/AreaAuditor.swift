@@ -31,7 +31,9 @@ struct AreaAuditor {
       return result
     }
     if discoveryKey(of: record.key) != record.discoveryKey {
-      result.damage.append(.init(text: "the log is stored under the wrong discovery key"))
+      result.damage.append(
+        .init(
+          text: "the log is stored under the wrong identifier: its discovery key was not derived from its public key"))
     }
     try check(area, verifier, &result, onBlocks)
     return result

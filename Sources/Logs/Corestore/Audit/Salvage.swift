@@ -62,7 +62,8 @@ struct Salvage {
     var found: [LogAudit] = []
     while try rows.step() {
       guard let key = try rows.fixed32(0) else { continue }
-      let damage = LogAudit.Damage(text: "the list of the log's blocks that are kept in files cannot be read")
+      let damage = LogAudit.Damage(
+        text: "some blocks of the log may be kept in separate files, but the list of those files cannot be read")
       found.append(
         LogAudit(key: key, draft: nil, length: rows.unsigned(1), damage: [damage], firstBadBlock: rows.unsigned(2)))
     }

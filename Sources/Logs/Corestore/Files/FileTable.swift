@@ -62,7 +62,7 @@ final class FileTable {
     let (byteCount, isOverflow) = count.multipliedReportingOverflow(by: size)
     guard !isOverflow, byteCount <= maximumSafeInteger, offset <= maximumSafeInteger, count > 0,
       count <= BlockID.limit - first
-    else { throw .corrupt(path: database.path, detail: "the table of files contains an invalid row") }
+    else { throw .corrupt(path: database.path, detail: "the SQLite table \"files\" contains an invalid row") }
     let stamp = row.isNull(5) ? nil : BlockFile.Stamp(byteCount: row.unsigned(5), modified: row.integer(6))
     let name = row.text(2)
     var file = BlockFile(path: path(name), blockByteCount: size, stamp: stamp)

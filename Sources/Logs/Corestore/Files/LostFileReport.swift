@@ -17,7 +17,9 @@ extension Corestore.OutsideFile {
   package var problem: String? {
     switch condition {
     case .sound: nil
-    case .missing: "\(SafeText.line(path)) cannot be found, so the blocks that the store kept in this file are missing"
+    case .missing:
+      "the file \(SafeText.line(path)) cannot be found; the store kept "
+        + "blocks in that file, so those blocks are now missing"
     case .changed:
       "\(SafeText.line(path)) has changed, so the blocks that the store kept in this file are treated as missing"
     case .damaged: "\(SafeText.line(path)) does not match the hashes in the log"

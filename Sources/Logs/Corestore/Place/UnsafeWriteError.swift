@@ -20,14 +20,16 @@ extension UnsafeWriteError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .copiedStore(let path, let original, let isOriginalThere):
-      "\(path) is a copy of the store that \(isOriginalThere ? "is" : "was") at \(original); restore a backup "
-        + "to get a second store, or adopt the copy if the original will never be used again"
+      "\(path) is a copy of the store that \(isOriginalThere ? "is" : "was") at \(original), and "
+        + "writing to both would fork their logs. To get a second store, restore a backup. If the "
+        + "original will never be used again, adopt the copy as its replacement"
     case .linkedDatabase(let path, let other):
       "the stores \(path) and \(other) share one database file through a link, and "
         + "using both would destroy the database; remove one of them"
     case .lostLog(let path, let name, _):
-      "the log \(name) may already have been written in a lost database, because the store's secret key is "
-        + "older than the database of \(path); restore a backup, or fetch the log from peers first"
+      "creating the log \(name) could fork it: the database file of \(path) is newer than "
+        + "the store's secret key, so an earlier, lost database file may have held this log; "
+        + "restore a backup, or fetch the log from peers first"
     }
   }
 }

@@ -60,8 +60,8 @@ struct LostPages {
     .corrupt(
       path: database.path + "-wal",
       detail:
-        "the disk has lost page \(frame): stop all processes that use the store, "
-        + "then start them again to continue with the undamaged part")
+        "a disk failure has lost page \(frame) of this file; stop all processes that use the "
+        + "store, then start them again to continue with the undamaged data")
   }
 
   /// Writes the committed part of the log again, and an end mark after it. Otherwise a failed commit, which is complete

@@ -155,7 +155,8 @@ extension SQLiteStorage {
     try checkApplication(database)
     guard version >= Schema.version else {
       throw .readOnly(
-        path: database.path, detail: "its schema version \(version) must be migrated before it can be opened read-only")
+        path: database.path,
+        detail: "it has the old format version \(version), and cannot be upgraded while it is opened read-only")
     }
   }
 
@@ -189,7 +190,7 @@ extension SQLiteStorage {
         } else if version < current {
           guard let step = steps[version] else {
             throw .corrupt(
-              path: database.path, detail: "no release of hypertools has used its schema version \(version)")
+              path: database.path, detail: "it has format version \(version), which no release of hypertools has used")
           }
           try database.execute(step)
           try database.execute("PRAGMA user_version = \(version + 1)")

@@ -49,7 +49,7 @@ extension SQLiteStorage {
   private func id(_ value: Int64) throws -> UInt32 {
     guard let id = UInt32(exactly: value), id < 1 << 23 else {
       throw StoreError.corrupt(
-        path: database.path, detail: "\(value) is not a valid id of a log or of its storage area")
+        path: database.path, detail: "a row that describes a log contains the invalid id \(value)")
     }
     return id
   }
@@ -164,7 +164,7 @@ extension SQLiteStorage {
 
   private func area(_ row: borrowing Statement) throws -> Area {
     guard let rootHash = try row.fixed32(8) else {
-      throw StoreError.corrupt(path: database.path, detail: "the storage area of a log has no root hash")
+      throw StoreError.corrupt(path: database.path, detail: "the root hash of a log is missing")
     }
     let head = Head(
       fork: row.unsigned(5), length: row.unsigned(6), byteLength: row.unsigned(7), rootHash: rootHash,

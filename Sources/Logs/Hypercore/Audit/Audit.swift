@@ -264,11 +264,13 @@ extension Audit.Fault: CustomStringConvertible {
     switch self {
     case .missingRoot(let index): "root node \(index) of the hash tree is missing"
     case .treeHash(let expected, let found):
-      "the roots of the hash tree hash to \(found), but the log's head expects \(expected)"
+      "the log's hash tree does not match its signed head: the tree has "
+        + "the hash \(found), but \(expected) was expected"
     case .signature: "the log's signature does not match its hash tree"
     case .manifest: "the manifest does not match the log's key"
-    case .node(let index): "tree node \(index) does not match the hash of its children"
-    case .missingNode(let index): "tree node \(index) is missing, although its sibling is stored"
+    case .node(let index): "the log's hash tree is damaged: tree node \(index) does not match the hash of its children"
+    case .missingNode(let index):
+      "the log's hash tree is incomplete: tree node \(index) is missing, although its sibling is stored"
     case .block(let index, let expected, let found):
       "block \(index) has the hash \(found), but the hash tree expects \(expected)"
     case .unverifiableBlock(let index):

@@ -57,7 +57,7 @@ package final class Excerpt: ReadableLog {
     for _ in 0..<(try reader.count(minimumSize: 2)) { blocks[try reader.uint()] = try reader.buffer() }
     guard length <= maximumSafeInteger, let tree = try? MerkleTree(length: length, fork: fork, from: table),
       manifest.matches(key), Verifier(key: key, manifest: manifest).accepts(tree, signature: signature)
-    else { throw .invalid("The head of a log lacks the signatures that the log's key requires") }
+    else { throw .invalid("A log cannot be verified: its head is not validly signed for the log's key") }
     for (index, block) in blocks {
       var node = index < length ? TreeNode(block: block, at: index) : nil
       while let lower = node, !tree.roots.contains(where: { $0.index == lower.index }) {

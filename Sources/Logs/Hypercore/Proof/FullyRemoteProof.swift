@@ -71,7 +71,9 @@ extension FullyRemoteProof: CompactEncodable, CompactDecodable {
   public init(from reader: inout Reader) throws(DecodingError) {
     discoveryKey = try reader.fixed32()
     let message: DataMessage = try reader.value()
-    guard message.request == 0 else { throw .invalid("A pushed proof must not have a request id") }
+    guard message.request == 0 else {
+      throw .invalid("Invalid proof of a log's data: the proof was sent without a request, but contains a request id")
+    }
     proof = message.proof
   }
 }

@@ -97,7 +97,8 @@ final class AreaState: NodeReader {
     let head = area.head
     let loaded = try MerkleTree(length: head.length, fork: head.fork, from: self)
     guard loaded.hash == head.rootHash else {
-      throw SessionError.corrupt("The stored tree of length \(head.length) does not hash to the stored head")
+      throw SessionError.corrupt(
+        "The log is damaged: its stored hash tree (for \(head.length) blocks) does not match its stored root hash")
     }
     return loaded
   }

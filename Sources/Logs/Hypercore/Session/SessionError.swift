@@ -78,15 +78,16 @@ extension SessionError: CustomStringConvertible {
     case .invalidCheckout(let length, let limit): "Cannot check out length \(length), the limit is \(limit)"
     case .notADraft: "Can only commit into the default session from one of its drafts"
     case .invalidSignature: "Signature is not valid over committed tree"
-    case .snapshotNotAvailable(let index): "Block \(index) was truncated after the snapshot was taken"
+    case .snapshotNotAvailable(let index):
+      "Block \(index) is no longer available, because the log was truncated after this snapshot was taken"
     case .storageEmpty: "No Hypercore is stored here"
     case .storageConflict(let text): text
     case .frozen: "Two conflicting signatures exist for this log"
     case .writeInsideRead: "A write transaction cannot start inside a read transaction"
     case .transactionFailed: "A part of the transaction failed, so the whole transaction was rolled back"
     case .atomConflict(let length, let fork, let foundLength, let foundFork):
-      "The log changed from length \(length), fork \(fork) to length "
-        + "\(foundLength), fork \(foundFork) during an atomic write"
+      "Another write changed the log during an atomic write: the log had length \(length) "
+        + "(fork \(fork)), and now has length \(foundLength) (fork \(foundFork))"
     case .corrupt(let text): text
     }
   }

@@ -71,7 +71,8 @@ extension MerkleError: CustomStringConvertible {
     case .unexpectedNode(let expected, let found?): "Expected node \(expected), got node \(found)"
     case .strayNode(let index): "Unexpected node: \(index)"
     case .checksumMismatch(let index): "Invalid checksum at node \(index)"
-    case .contradiction(let index): "Two signed histories differ at tree node \(index)"
+    case .contradiction(let index):
+      "The log is forked: two signed histories of it differ at node \(index) of the hash tree"
     case .invalidUpgrade: "Invalid upgrade"
     case .nodesOutOfBounds: "Nodes is out of bounds"
     case .invalidSeek: "Invalid seek"

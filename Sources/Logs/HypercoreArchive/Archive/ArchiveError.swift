@@ -40,15 +40,16 @@ extension ArchiveError: CustomStringConvertible {
       "the archive is damaged from byte \(offset) on, in \(part): \(detail)"
     case .truncated(let offset, let part): "the archive ends too early, after \(offset) bytes, in \(part)"
     case .conflict(let key, let here, let archived):
-      "the log \(KeyIdentifier.encode(key)) has two conflicting signed histories: its \(here.length) "
-        + "blocks in this store contradict its \(archived.length) blocks in the archive"
+      "the log \(KeyIdentifier.encode(key)) is forked: the copy in this store (\(here.length) blocks) and the "
+        + "copy in the archive (\(archived.length) blocks) are both signed, but contradict each other"
     case .otherFork(let key, let here, let archived):
-      "the log \(KeyIdentifier.encode(key)) was truncated, so its copies differ: this store has \(here.length) "
-        + "blocks of fork \(here.fork), and the archive has \(archived.length) blocks of fork \(archived.fork)"
+      "this store and the archive have different histories of the log \(KeyIdentifier.encode(key)), "
+        + "because the log was truncated: the store has \(here.length) blocks (fork \(here.fork)), and "
+        + "the archive has \(archived.length) blocks (fork \(archived.fork))"
     case .unclear(let key, let here, let archived):
-      "cannot tell whether the archive continues the log \(KeyIdentifier.encode(key)), "
-        + "because the archive lacks blocks between the log's length in this store "
-        + "(\(here.length)) and its archived length (\(archived.length))"
+      "cannot check that the archived copy of the log \(KeyIdentifier.encode(key)) matches "
+        + "the copy in this store: the archive lacks blocks between length \(here.length) (in "
+        + "this store) and length \(archived.length) (in the archive)"
     case .system(let path, let operation, let code): "cannot \(operation) \(path): error \(code)"
     }
   }

@@ -55,7 +55,9 @@ public final class ArchiveReader {
     guard !isAtEnd else { return nil }
     guard let frame = try frame() else { throw ArchiveError.truncated(offset: scanner.offset, part: part) }
     guard let content = frame.content else {
-      throw ArchiveError.damaged(offset: frame.offset, part: part, detail: "the table of frames comes too early")
+      throw ArchiveError.damaged(
+        offset: frame.offset, part: part,
+        detail: "the table of zstd frames, which belongs at the end of the archive, appears too early")
     }
     switch content.first {
     case HypercoreArchive.Kind.log: return .log(try log(content, at: frame.offset))
@@ -106,7 +108,7 @@ public final class ArchiveReader {
       let nodes = try RangeProof.check(section.blocks, from: section.first, with: section.proof, in: head.tree)
       guard !head.isComplete || section.first == previous else {
         throw ArchiveError.damaged(
-          offset: offset, part: part, detail: "block \(previous) is missing before these blocks")
+          offset: offset, part: part, detail: "the log has a gap that begins at block \(previous)")
       }
       index.logs[heads.count - 1].sections.append(section.range)
       nameNextBlocks(head, section.range.upperBound)
@@ -133,11 +135,12 @@ public final class ArchiveReader {
     guard found == index else {
       throw ArchiveError.damaged(offset: offset, part: part, detail: "it does not match the sections before it")
     }
-    part = "the table of frames"
+    part = "the table of zstd frames"
     let frames = table
     guard let last = try frame() else { throw ArchiveError.truncated(offset: scanner.offset, part: part) }
     guard last.content == nil, SeekTable(last.skippable) == frames else {
-      throw ArchiveError.damaged(offset: last.offset, part: part, detail: "it does not match the frames before it")
+      throw ArchiveError.damaged(
+        offset: last.offset, part: part, detail: "the table does not match the frames that precede it")
     }
     part = "the end"
     if let more = try frame() {

@@ -8,7 +8,7 @@ final class SectionFile {
   init(_ source: any ArchiveSource) throws {
     self.source = source
     let size = source.size
-    let part = "the table of frames"
+    let part = "the table of zstd frames"
     guard size >= UInt64(SeekTable.footerSize) else { throw ArchiveError.notAnArchive(detail: "it is too short") }
     let footer = try bytes(at: size - UInt64(SeekTable.footerSize), count: SeekTable.footerSize)
     guard let tableSize = SeekTable.size(footer: footer), tableSize <= size else {
@@ -26,7 +26,7 @@ final class SectionFile {
     }
     guard offset == size - tableSize, offsets.count >= 2 else {
       throw ArchiveError.damaged(
-        offset: size - tableSize, part: part, detail: "the frames that it lists do not match the file")
+        offset: size - tableSize, part: part, detail: "the table does not match the frames in the file")
     }
   }
 

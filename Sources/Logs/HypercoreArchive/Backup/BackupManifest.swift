@@ -159,7 +159,7 @@ extension BackupManifest {
       guard
         name == Self.storeName || isCarried || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
         names.insert(name).inserted
-      else { throw bad("valid list of files: \(name)") }
+      else { throw bad("valid list of files (the item \(name) is invalid or repeated)") }
       files.append(file)
     }
     guard files.first?.name == Self.storeName else { throw bad("database") }

@@ -73,7 +73,7 @@ public struct BackupReader {
       try body(piece)
     }
     guard try block(frames, count: TapeHeader.padding(header.size)).allSatisfy({ $0 == 0 }) else {
-      throw frames.damaged("the padding of the file is not empty")
+      throw frames.damaged("the tar padding after the file contains bytes other than zero")
     }
   }
 

@@ -14,7 +14,8 @@ public struct Restoration {
   /// Is told of a missing or damaged file of the repository. The file is left out, unless this throws.
   package var onLoss: (LargeFile) throws -> Void = { _ in
     throw BackupError.notABackup(
-      detail: "it is a snapshot, which cannot be restored without the other files of its repository")
+      detail:
+        "it is one snapshot from a folder of backups, and cannot be restored without the other files in that folder")
   }
 
   public var manifest: BackupManifest { reader.manifest }

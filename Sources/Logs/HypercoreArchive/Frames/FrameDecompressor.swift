@@ -25,7 +25,7 @@ public final class FrameDecompressor {
   public func content(of frame: UnsafeRawBufferPointer, at offset: UInt64) throws(FrameError) -> [UInt8] {
     let size = ZSTD_getFrameContentSize(frame.baseAddress, frame.count)
     guard size != UInt64.max, size != UInt64.max - 1 else {
-      throw .damaged(offset: offset, detail: "a frame's header lacks the size of its content")
+      throw .damaged(offset: offset, detail: "the header of a zstd frame does not give the frame's uncompressed size")
     }
     guard size <= UInt64(limit) else {
       throw .damaged(offset: offset, detail: "a frame's content has \(size) bytes, more than the limit of \(limit)")
@@ -33,7 +33,7 @@ public final class FrameDecompressor {
     // Decoders ignore this bit of the frame header descriptor (RFC 8878, section 3.1.1.1.3), and no encoder sets it.
     // Check it, so that no change goes unnoticed.
     guard frame.count > 4, frame[4] & 0x10 == 0 else {
-      throw .damaged(offset: offset, detail: "an unused bit is set in a frame's header")
+      throw .damaged(offset: offset, detail: "the header of a zstd frame is invalid: a bit that must be 0 is set")
     }
     // The header is not trustworthy, so check that the size is possible before allocating memory.
     guard size <= UInt64(frame.count) * Self.largestRatio else {

@@ -15,10 +15,11 @@ extension NoiseError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .messageTooShort(let needed, let found):
-      "Noise handshake failed: message of \(found) bytes, at least \(needed) expected"
-    case .authenticationFailed: "Noise handshake failed: message does not authenticate"
-    case .invalidPoint: "Noise handshake failed: invalid public key"
-    case .outOfTurn: "Noise handshake failed: message out of turn"
+      "the encryption handshake failed: the peer's message has \(found) bytes, but at least \(needed) are required"
+    case .authenticationFailed:
+      "the encryption handshake failed: the peer uses other keys than expected, or its message was changed in transit"
+    case .invalidPoint: "the encryption handshake failed: a public key is invalid"
+    case .outOfTurn: "the encryption handshake failed: its steps were taken in the wrong order"
     }
   }
 }

@@ -29,7 +29,8 @@ extension SecureStreamError: CustomStringConvertible {
       "the peer has the key \(KeyIdentifier.encode(found)), but the key "
         + "\(KeyIdentifier.encode(expected)) was expected"
     case .frameTooLong(let limit, let found):
-      "received a frame of \(found) bytes, but the current limit is \(limit) bytes"
+      "the peer announced a message of \(found) bytes, but at most \(limit) "
+        + "bytes are allowed at this stage of the connection"
     case .invalidHeaderCount(let count): "Invalid header message received: \(count) bytes"
     case .invalidHeader: "Invalid header received: it belongs to another stream"
     case .messageTooShort(let count): "Invalid message received: \(count) bytes"
