@@ -11,8 +11,7 @@ struct ReadPass {
       switch reader.remaining > 0 ? try reader.uint8() : 0 {
       case 0: return .null
       case 1: return try primitive.decode(from: &reader)
-      default:
-        throw .invalid("A value is neither present nor missing")
+      default: throw .invalid("A value is neither present nor missing")
       }
     case .constant(let value): return value
     case .packedBools:
