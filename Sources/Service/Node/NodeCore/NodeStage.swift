@@ -49,8 +49,8 @@ package enum NodeStage: String, CaseIterable, Sendable {
     if hadOptions == true { return start + "`\(repeatingCommand)` starts it" }
     // No command may be offered that would run the node without its protections.
     if hadOptions == nil, self != .order, Self.hasOptions(Self.protectionsPath(in: directory)) == true {
-      return start + "the stage's last options are not recorded, so start it with the command that you used "
-        + "before, including the protective options that `registry-admin options` shows"
+      return start + "start it with the command that you used before, because its last options were not recorded; "
+        + "`registry-admin options` shows the options that protected the node, which you should include"
     }
     return start + "`\(command)` starts it"
   }

@@ -64,7 +64,9 @@ extension RegistryFailure: CustomStringConvertible {
     switch self {
     case .unknownMethod(let method): "there is no method \(method)"
     case .undecodable(let text), .refused(let text, _), .missingBlock(let text), .busy(let text): text
-    case .repliesAreLarge: "the caller must first read the replies to its earlier calls"
+    case .repliesAreLarge:
+      "too many bytes of replies are waiting for this caller; read the "
+        + "replies to the earlier calls, and then repeat this call"
     case .store(let text, let remedy, _): remedy.map { "\(text); \($0)" } ?? text
     }
   }
@@ -105,8 +107,8 @@ extension RegistryFailure {
 
 extension RegistryFailure {
   package static let twoHistories = RegistryFailure.refused(
-    "A copy of this node's store has been running elsewhere, so the "
-      + "writes that this node has stored may not take effect", .notWritable)
+    "The writes that this node has stored may not take effect, because another "
+      + "node has been running with a copy of this node's store", .notWritable)
 
   package static let shutOut = RegistryFailure.refused(
     "Not writable: the registry is private, and its members do not admit this node", .notWritable)

@@ -31,7 +31,9 @@ extension CardExchange {
   /// What the operator should know of isolated connections.
   package var isolationWaits: [NodeWait] {
     let held = NodeWait(
-      .peers, "its peers to accept it: a moment ago, they heard from the same member on another disk or machine")
+      .peers,
+      "its peers to accept it: a moment ago, they heard from a node with "
+        + "this node's keys on another disk or machine")
     return isolated.compactMap(\.finding).filter(\.needsOperator).map(\.wait)
       + (peers.contains(where: \.isHoldingBack) ? [held] : [])
   }

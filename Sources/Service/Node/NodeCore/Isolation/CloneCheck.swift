@@ -198,7 +198,8 @@ package final class CloneCheck {
     }
     for peer in clones {
       let name = KeyIdentifier.encode(notice.server)
-      peer.report(.clone, "a second node with the keys of \(name) to stop: that node is a clone, and was refused")
+      peer.report(
+        .clone, "a clone of \(name) to stop: the clone was refused, because it uses the same keys as that node")
     }
     for peer in exchange.peers + clones where peer !== source && peer.greeting != nil {
       peer.send(.run) { writer in

@@ -40,9 +40,10 @@ package final class RestoreCheck {
     else { return false }
     if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
       exchange.onNotice(
-        "A peer asked for a log from before this cluster was restored. This node did not send the log, because "
-          + "that would harm the original cluster, which made the backup; if the original cluster is gone for "
-          + "good, start this node with --share \(KeyIdentifier.encode(source)) to send such logs to all peers",
+        "This cluster was restored from a backup, and a peer asked for a log from before the restore. "
+          + "This node did not send the log, because the restored copy conflicts with the original "
+          + "cluster's copy. If the original cluster is gone for good, start this node with --share "
+          + "\(KeyIdentifier.encode(source)) to send such logs to all peers",
         "unshared")
     }
     return true
@@ -77,8 +78,8 @@ package final class RestoreCheck {
       }
       return peer.report(
         .otherCluster,
-        "\(name) to disconnect: this cluster was restored from a backup, and the peer does not belong to the "
-          + "restored cluster, so the two exchange no data; if the restore was only a test, stop this node"
+        "\(name) to disconnect: that peer does not belong to this cluster, which was restored from a backup, "
+          + "so the two nodes exchange no data. If the restore was only a test, stop this node"
           + (offer.state.isEmpty ? "; if the peer is a new node, add it by its local key" : ""),
         needsOperator: wasRemoved(peer))
     }
@@ -98,9 +99,9 @@ package final class RestoreCheck {
     } else if isProven {
       peer.report(
         .otherCluster,
-        "\(name) to disconnect: the peer's cluster was restored from a backup of this cluster, so they "
-          + "exchange no data; if the restore was only a test, stop the peer; to join the restored cluster "
-          + "and lose everything written here since the backup, restart this node with `registry-admin "
+        "\(name) to disconnect: that peer's cluster was restored from a backup of this cluster, so the two "
+          + "clusters exchange no data. If the restore was only a test, stop the peer. To join the restored "
+          + "cluster and lose everything written here since the backup, restart this node with `registry-admin "
           + "start --system \(KeyIdentifier.encode(theirs.core.key))`")
     }
   }

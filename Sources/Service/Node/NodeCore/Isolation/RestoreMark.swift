@@ -36,7 +36,7 @@ extension RestoreMark: CompactCodable {
     source = try? reader.fixed32()
     guard core.signers.count == 1,
       verifySignature(signature, of: Self.signable(core, source), publicKey: core.signers[0].publicKey)
-    else { throw .invalid("The mark of a restored cluster has a wrong signature") }
+    else { throw .invalid("The proof that a cluster was restored from a backup has an invalid signature") }
   }
 }
 

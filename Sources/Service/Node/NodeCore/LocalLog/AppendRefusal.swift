@@ -19,11 +19,14 @@ package struct AppendRefusal: Error, CustomStringConvertible {
     switch state {
     case .active, .joining: "`registry-admin status` shows what the node is waiting for"
     case .unconfirmed, .recovering:
-      "let the node's peers connect, with --peer if they have new addresses; if all peers are lost "
-        + "for good, run `registry-admin recover-quorum --force` with their names"
+      "let the node's peers connect (pass --peer if they have new addresses); if all peers are lost for good, "
+        + "run `registry-admin recover-quorum --force` with the names of the lost indexers"
     case .frozen:
-      "give this machine an empty store, and run `registry-admin rotate` at another member, with this node's old key"
-    case .refused: "give this machine an empty store, or run `registry-admin adopt --force` if the other node is gone"
+      "replace this node: start it with an empty store, and run `registry-admin "
+        + "rotate` at another member, with this node's old key"
+    case .refused:
+      "start this node with an empty store, so that it gets new keys; if the other "
+        + "node is gone, run `registry-admin adopt --force` instead"
     }
   }
 }

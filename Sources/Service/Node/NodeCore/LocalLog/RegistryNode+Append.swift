@@ -46,7 +46,8 @@ extension RegistryNode {
     if try DivergenceReport(self).hasDiverged { return AutobaseError.notWritable }
     if let name = records.programs(missingIn: application.programs?.list).first {
       return CannotApply.program(
-        "the node cannot vote or write until it has programs/\(name) (\(records.advice(forMissing: [name])))")
+        "the node cannot vote or write until its store has the file "
+          + "programs/\(name) (\(records.advice(forMissing: [name])))")
     }
     return RegistryFailure.missingBlock(
       "The node is still downloading or checking the view, and can vote only after that")

@@ -71,14 +71,15 @@ package struct MemberRefusal: Error {
       "\(name(key)) is the "
         + "\(isServer ? "server key" : "key used by the tools") of \(name(owner)), not the key of a writer"
     case .lastIndexerReplaced: "the last indexer cannot be replaced"
-    case .keepsVote: "\(name(key)) was once added as an indexer, so it cannot replace a plain writer, which has no vote"
+    case .keepsVote:
+      "\(name(key)) cannot replace a plain writer: it was once added as an indexer, and would keep its vote"
     case .lockedOut(let indexers, _):
-      "signing may stop: in a private database, nodes would not recognize these "
-        + "indexers, which send no heartbeats but are needed for a majority: "
+      "signing may stop if the database becomes private: nodes would not recognize "
+        + "indexers that send no heartbeats, and a majority needs these ones: "
         + indexers.map(name).joined(separator: ", ")
     case .notAWriter: "\(name(key)) is not a writer"
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
-    case .votePending: "\(name(key)) was added with a vote, and will become an indexer with its first log entry"
+    case .votePending: "\(name(key)) was added as an indexer, but becomes one only when it writes its first log entry"
     case .viewDiffers: "\(name(key)) cannot become an indexer: its view differs from the view of the majority"
     case .tooOld(let database): "\(name(key)) cannot become an indexer: its release does not support \(database)"
     case .missingProgram(let file): "\(name(key)) cannot become an indexer: it lacks programs/\(file)"
@@ -124,15 +125,14 @@ package struct MemberRefusal: Error {
       ]
     case .viewDiffers:
       [
-        "`registry-admin status` at that node shows the operation at which the views "
-          + "differ; first give that node the same programs as the others"
+        "give that node the same programs as the other members, and try again; `registry-admin "
+          + "status` at that node shows the operation at which the views differ"
       ]
     case .tooOld: ["upgrade that node first"]
     case .missingProgram:
       [
-        "run \(ProgramRequest.command) at that node; if the schema gives no sha256 for "
-          + "the program, copy the program into that node's store instead; within seconds, "
-          + "the other members know that the node has the program"
+        "run \(ProgramRequest.command) at that node. If the schema gives no sha256 for the program, copy the "
+          + "program into that node's store instead. The other members notice the program within seconds"
       ]
     case .lastIndexer: ["add another indexer first"]
     case .tooMany(let excess): [excess.remedy]

@@ -16,8 +16,8 @@ package struct TooManyIndexers: Sendable, CustomStringConvertible {
   package var description: String { "the registry has \(count) indexers, and the limit is \(Self.limit)" }
 
   package var remedy: String {
-    "remove an indexer first, or replace one with `registry-admin rotate`; `registry-admin add-writer "
-      + "--no-vote KEY` adds a writer that is not an indexer, and a read-only node need not be added"
+    "remove an indexer first, or replace one with `registry-admin rotate`. To add a writer that is not an "
+      + "indexer, run `registry-admin add-writer --no-vote KEY`. A node that only reads does not have to be added"
   }
 
   /// The refusal of these operations, or nil unless they, in this order, raise the number of indexers above the limit.

@@ -34,9 +34,9 @@ struct DivergenceReport {
       waits.append(
         NodeWait(
           .diverged,
-          "the same programs as \(names(others)): this node's view differs from the view that "
-            + "they sign\(place(record.parting, signers.first)); give this node their programs, "
-            + "or after an upgrade run `registry-admin recompute`", from: others))
+          "the same programs as \(names(others)): this node's view differs from the view that those "
+            + "indexers sign\(place(record.parting, signers.first)). Copy their programs to this node. If the "
+            + "difference follows an upgrade, run `registry-admin recompute` instead", from: others))
     } else if dissent?.isOutnumbered == true {
       waits.append(
         NodeWait(
@@ -45,7 +45,8 @@ struct DivergenceReport {
             + "\(names(signers))\(place(nil, signers.first)); give all members the same deterministic programs",
           from: signers))
     } else if record.state != .sound {
-      waits.append(NodeWait(.replay, "a check that the view it computes matches the view it has downloaded"))
+      waits.append(
+        NodeWait(.replay, "a check of the downloaded view: the node must compute the same view from the logs"))
     }
     var odd = members.compactMap { member in member.parting.map { (key: member.key, entry: Optional($0)) } }
     if !hasDiverged, dissent?.isOutnumbered == false {
@@ -55,7 +56,7 @@ struct DivergenceReport {
       + odd.map { key, entry in
         NodeWait(
           .oddMember,
-          "\(name(key)) to compute the same view: the two views "
+          "\(name(key)) to compute the same view as this node: the two views "
             + "differ\(place(entry, key)); compare the programs of the two nodes",
           from: [key])
       }

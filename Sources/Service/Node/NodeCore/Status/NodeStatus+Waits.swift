@@ -12,9 +12,9 @@ extension NodeStatus {
     return [
       NodeWait(
         .notAdmitted,
-        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is "
-          + "private: \(command)run `registry-admin grant replica --right read --key KEY` on a member with "
-          + "this node's server key, or add that key to the members' --rights files",
+        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), because the registry is "
+          + "private: \(command)run `registry-admin grant replica --right read --key KEY` on a member, where KEY "
+          + "is this node's server key. You can also add that key to each member's --rights file",
         from: live.closedDoors)
     ]
   }
@@ -50,20 +50,21 @@ extension NodeStatus {
     let isMember = members.contains { $0.key == base.localKey && !$0.member.isRemoved }
     guard isMember, !unsure.isEmpty, let doubt = try FeatureGate(node).doubtAboutPlainCalls() else { return [] }
     return doubt.members.map(\.key).filter(unsure.contains).map { key in
-      let effect = "deleting, publishing or other newer operations are refused because of that member"
+      let effect = "until then, deleting, publishing or other newer operations are refused"
       let hasRun =
         otherMembers.contains { $0.key == key && $0.server != nil }
         || members.contains { $0.key == key && $0.member.length > 0 }
-      let confirmation = "if it does support all operations, run `registry-admin confirm \(name(key))`"
+      let confirmation = "if it already supports all operations, run `registry-admin confirm \(name(key))`"
       return hasRun
         ? NodeWait(
-          .memberInDoubt, "\(name(key)) to support all operations: \(effect); upgrade it, or, \(confirmation)",
+          .memberInDoubt,
+          "\(name(key)) to support all operations: \(effect). Upgrade that member; \(confirmation) instead",
           from: [key])
         : NodeWait(
           .absentMember,
-          "a sign that the member \(name(key)) is running: \(effect); start it, or "
-            + "run `registry-admin remove-writer \(name(key))`, or, "
-            + confirmation, from: [key])
+          "a sign that the member \(name(key)) is running: \(effect). Start that member, or remove it "
+            + "with `registry-admin remove-writer \(name(key))`; \(confirmation) instead",
+          from: [key])
     }
   }
 
@@ -78,10 +79,11 @@ extension NodeStatus {
       guard !files.isEmpty else { return nil }
       let effect =
         base.info.pendingIndexers.contains(member.key)
-        ? "cannot become an indexer" : "stops at the first call of such a program"
+        ? "cannot become an indexer" : "will stop at the first call of a missing program"
       return NodeWait(
         .missingProgram,
-        "\(files.joined(separator: ", ")) in the store of \(name(member.key)), which otherwise \(effect): "
+        "\(files.joined(separator: ", ")) to be put into the store of "
+          + "\(name(member.key)); otherwise that member \(effect): "
           + node.records.advice(forMissing: names), from: [member.key])
     }
   }
@@ -112,7 +114,8 @@ extension NodeStatus {
     var waits = base.views.compactMap { view in
       logs.first { $0.key == view.key && $0.reachedLength < $0.length }.map { log in
         NodeWait(
-          .viewBlocks, "blocks of the view \(view.name): \(log.reachedLength) of \(log.length) are here",
+          .viewBlocks,
+          "the rest of the view \(view.name): \(log.reachedLength) of \(log.length) blocks have been downloaded",
           from: [log.key])
       }
     }
@@ -123,7 +126,9 @@ extension NodeStatus {
     }
     for peer in live?.peers ?? [] where peer.isForeign {
       waits.append(
-        NodeWait(.foreignPeer, "a peer that belongs to this registry, unlike \(peer.name): \(NodeWait.foreignAdvice)"))
+        NodeWait(
+          .foreignPeer,
+          "a peer of this registry. \(peer.name) seems to belong to another registry: \(NodeWait.foreignAdvice)"))
     }
     return waits
       + lateLogs.map { log in
@@ -179,7 +184,7 @@ extension LiveStatus {
     }
     let others = down.isEmpty ? "" : "; not connected: " + down.joined(separator: ", ")
     let (are, have) = strange.count == 1 ? ("is", "has") : ("are", "have")
-    return " of this registry: \(strange.joined(separator: ", ")) \(are) connected, but \(have) none of its logs; "
-      + "is the bootstrap key correct?" + others
+    return " of this registry: \(strange.joined(separator: ", ")) \(are) connected, but \(have) "
+      + "none of the registry's logs; is the base key (--base) correct?" + others
   }
 }

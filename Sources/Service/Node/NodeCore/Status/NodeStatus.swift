@@ -76,9 +76,14 @@ public struct NodeStatus: Sendable {
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
       waits.append(
-        NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined an existing registry, so")).asSentence)
+        NodeWait(
+          .recovery,
+          NodeWait.ownKey(". That is a mistake: its log shows that it had joined an existing registry. To repair this,")
+        ).asSentence)
     } else if node.isUnprovenFounder {
-      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined an existing registry,")).asSentence)
+      waits.append(
+        NodeWait(.recovery, NodeWait.ownKey(". That is a mistake if it had joined an existing registry. In that case,"))
+          .asSentence)
     }
     // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }

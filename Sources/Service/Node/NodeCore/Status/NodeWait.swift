@@ -75,14 +75,14 @@ extension NodeWait {
     "if members have new addresses, start this node with --peer KEY@ADDRESS for each of them"
 
   static func ownKey(_ reason: String) -> String {
-    "this node uses its own key as the registry's key\(reason) stop the node, delete store.db, and "
-      + "run `registry-admin init --base KEY` with the key that other members show"
+    "this node acts as the creator of a registry, and uses its own key as the base key\(reason) stop the node, "
+      + "delete store.db, and run `registry-admin init --base KEY` with the base key that the other members show"
   }
 
   /// What is wrong with a foreign peer, and what to do.
   package static let foreignAdvice =
-    "that peer is connected, but has none of this registry's logs; correct --peer, or "
-    + "join the peer's registry with a new --store and --base KEY"
+    "that peer is connected, but has none of this registry's logs; correct --peer, or join the "
+    + "peer's registry by starting with a new --store and with --base KEY"
 
   /// Converts what a base waits for into an operator's words; nil when it waits for nothing.
   init?(_ wait: AutobaseStatus.Wait, of base: Fixed32, _ name: (Fixed32) -> String) {

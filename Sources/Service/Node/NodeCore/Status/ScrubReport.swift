@@ -48,9 +48,9 @@ package struct ScrubReport: Sendable, Equatable {
       loss.blocks.isEmpty
       ? "a repair of \(name(loss.log)), whose head (the record of its length and "
         + "signature) is damaged: replace the node, or restore a backup"
-      : "a peer with block \(loss.blocks.lowerBound) of \(name(loss.log)), which is damaged at this node; if "
-        + "no peer has the block, restore a backup, or run `registry-admin compact` if the block holds only "
-        + "history"
+      : "a peer to send block \(loss.blocks.lowerBound) of \(name(loss.log)), which is "
+        + "damaged at this node. If no peer has the block, restore a backup. If the block holds "
+        + "only history, you can run `registry-admin compact` instead"
     return [NodeWait(.damaged, text, from: [loss.log])]
   }
 

@@ -81,8 +81,9 @@ struct ClusterAdmission {
       throw Refusal(text: "the member \(KeyIdentifier.encode(old)), which had that address, is still up")
     case .noMajority(let quorum) where quorum.phase == .before:
       throw Refusal(
-        text: "no majority of the indexers is up; start them, or if their stores are lost, run this at one member: "
-          + "`registry-admin recover-quorum \(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
+        text: "no majority of the indexers is up; start the indexers that are down. If their stores "
+          + "are lost, run this at one member instead: `registry-admin recover-quorum "
+          + "\(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
     case .changing, .noMajority, .successorDown:
       // These objections end with the change in progress: the removal of silent members leaves the others a majority.
       return

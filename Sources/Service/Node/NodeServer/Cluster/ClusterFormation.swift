@@ -118,8 +118,8 @@ package final class ClusterFormation: RPCService {
       + replies.compactMap { address, reply in
         if reply.database != nil {
           return
-            "the store of the node at \(address) holds a database, but that node is not one of its members; if "
-            + "that database has no members left, back up the node's store, and then empty the store"
+            "the node at \(address) is not a member of the database that its store holds; if that database "
+            + "has no members left, back up the node's store, and then empty the store"
         }
         return reply.list == cluster.list ? nil : "\(address) has a different --cluster list: \(reply.list)"
       }

@@ -81,8 +81,8 @@ final class ClusterMonitor: @unchecked Sendable {
     guard let mine = try? ownDatabase(), case let base = host.node.base else { return nil }
     switch mine.role {
     case .member where host.driver.cards.isShutOut:
-      return "the members to admit it; if their `status` lists this node as "
-        + "removed, the node can join again with an empty store"
+      return "the members to admit it; if `registry-admin status` at a member lists this node "
+        + "as removed, start this node with an empty store to join again"
     case .member:
       let isToVote = (base.info.pendingIndexers + base.info.indexers.map(\.key)).contains(mine.writer)
       return isToVote && !base.activeIndexers.contains(mine.writer) ? "its vote in the cluster to take effect" : nil
@@ -96,7 +96,8 @@ final class ClusterMonitor: @unchecked Sendable {
         own == nil
         ? NamedCluster.notListedText
         : members.isEmpty ? "no member answers" : members.map(\.refusal).first { !$0.isEmpty }
-      return "a member of --cluster to add it" + (reason.map { ": \($0)" } ?? ", which happens automatically")
+      return "one of the members listed in --cluster to add it"
+        + (reason.map { ": \($0)" } ?? ", which happens automatically")
     }
   }
 

@@ -145,8 +145,8 @@ package final class ConflictWatcher: @unchecked Sendable {
   private func log() {
     if case let count = index.uncheckedCount, exchange(&loggedUncheckedCount, with: count) < count {
       reporter.notice(
-        "A merge may have overwritten writes, but this node has compacted the history that "
-          + "would show it. Run `ab-linearize conflicts` at another node",
+        "Writes may have been overwritten when the members' logs were merged. This node cannot check, because "
+          + "compaction has deleted that history. Run `ab-linearize conflicts` at another node",
         event: "conflicts")
       lastLine = TransportLoop.now
     }

@@ -15,10 +15,11 @@ struct MisdirectedCalls {
 
   static let wait = NodeWait(
     .wrongDatabase,
-    "an operator: callers keep expecting a different server key at this node's address, and this node's "
-      + "database has no writes and no other member. If this machine used to be a member of the callers' database, "
-      + "stop the node, move its store aside, and start the node with --no-create --join INVITATION (run "
-      + "`registry-admin invite` at a member to get one); otherwise correct the key or address that the callers use")
+    "an operator: this node may have created a new, empty database by mistake. It has no writes and no "
+      + "other member, and callers keep expecting a different server key at its address. If this machine "
+      + "used to be a member of the callers' database, stop the node, move its store aside, and start the "
+      + "node with --no-create --join INVITATION (run `registry-admin invite` at a member to get one). "
+      + "Otherwise, correct the key or address that the callers use")
 
   private var count = 0
   private var firstTime: UInt64 = 0

@@ -128,8 +128,9 @@ package final class NodeHost: @unchecked Sendable {
     let knowsNoPeer = joined == nil && configuration.peers.isEmpty && configuration.cluster == nil
     if hasPeers, hasLostDatabase, knowsNoPeer, configuration.addresses == nil {
       reporter.warning(
-        "the node has lost its database, and listens only on loopback, so members on other machines "
-          + "cannot reach it: start it with --listen, or with --peer KEY@ADDRESS", event: "loopback-only")
+        "the node has lost its database, and members on other machines cannot connect to send it again, "
+          + "because the node listens only on loopback; start the node with --listen, or with --peer KEY@ADDRESS",
+        event: "loopback-only")
     }
   }
 

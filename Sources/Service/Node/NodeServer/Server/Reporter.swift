@@ -44,7 +44,7 @@ package final class Reporter: Sendable {
   /// Reports that the default address cannot be used.
   func fellBack(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
     notice(
-      "cannot listen on \(standard): \(reason); using \(address) this time; pass --listen to set a fixed address",
+      "cannot listen on \(standard) (\(reason)), so using \(address) this time; pass --listen to set a fixed address",
       event: "other-address")
   }
 
@@ -53,8 +53,8 @@ package final class Reporter: Sendable {
     guard !isJSON else { return }
     write(
       .hint(
-        "to connect to another node, pass --peer KEY@ADDRESS as that node "
-          + "prints it, or give both nodes the same --dht"))
+        "to connect to another node, pass --peer with the KEY@ADDRESS that the "
+          + "other node prints, or give both nodes the same --dht"))
   }
 
   /// Reports an address of the HTTP server.

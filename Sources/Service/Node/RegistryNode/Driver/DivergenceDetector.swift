@@ -206,8 +206,8 @@ final class DivergenceDetector {
   private func giveUp() -> DivergenceRecord.State {
     wantedBlocks = []
     onNotice(
-      "Cannot check that this node computes the same view as the view it has "
-        + "downloaded, because blocks or a program are missing", "unchecked")
+      "Cannot check the downloaded view by computing it again, because this node lacks some blocks or a program",
+      "unchecked")
     return .sound
   }
 }

@@ -185,24 +185,23 @@ public final class NodeDriver {
     order?.divergence.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.adoption.onDeletion = { [unowned self] count in
       onNotice(
-        "Deleted \(counted(count, "old block")) of a view's history: old blocks cannot "
-          + "be verified without their hashes, which no peer has kept", "history")
+        "Deleted \(counted(count, "old block")) of a view's history that can no longer "
+          + "be verified, because no peer has kept the necessary hashes", "history")
     }
     replicator.onPeerBeforeCut = { [unowned self] stream in
       let peer = stream.remotePublicKey.map { "the peer \(KeyIdentifier.encode($0))" } ?? "a peer"
       onNotice(
-        "Cannot bring \(peer) up to date: the peer's logs end before the oldest history that this "
-          + "node keeps. If the peer runs hypertools, it catches up by itself; if it runs JavaScript, "
-          + "connect it to a node with more history, or empty its storage",
+        "Cannot bring \(peer) up to date: it needs older history than this node keeps. A hypertools peer "
+          + "catches up by itself. For a JavaScript peer, connect it to a node with more history, or empty its "
+          + "storage",
         "peer-before-cut")
     }
     replicator.onUnconnectedHead = { [unowned self] log, length in
       guard log.key == node.localKey else { return }
       onNotice(
-        "This node's store was rolled back: the node's own log has "
-          + "\(counted(length, "log entry", "log entries")) here, but its peers have a longer copy, and lack the "
-          + "hashes to compare the two. The node adopts the peers' copy, so any writes that it accepted since the "
-          + "rollback are lost",
+        "This node's store was rolled back, and any writes that it accepted since then are lost. The "
+          + "node replaces its own log (\(counted(length, "log entry", "log entries"))) with its peers' "
+          + "longer copy, because the peers lack the hashes to compare the two",
         "log-replaced")
     }
     order?.divergence.card = { [unowned self] in card(of: $0) }

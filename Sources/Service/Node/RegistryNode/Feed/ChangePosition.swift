@@ -34,7 +34,8 @@ package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
   /// Reads a position, the `ETag` of a list, or a length.
   package init(_ text: String) throws(FormError) {
     let wrong = FormError(
-      "invalid position \(text): expected a length of the view or the id of an event; 0 is the beginning")
+      "invalid position \(text): expected the id of an event in the change feed, "
+        + "or a number of blocks of the view (0 is the beginning)")
     func number(_ digits: Substring) throws(FormError) -> UInt64 {
       guard let number = UInt64(digits), number < 1 << 62 else { throw wrong }
       return number

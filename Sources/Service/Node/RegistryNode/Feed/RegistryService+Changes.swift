@@ -50,8 +50,8 @@ extension RegistryService {
     }
     guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {
       throw RegistryFailure.refused(
-        "The state at position \(position) was removed by compaction, or belongs to "
-          + "another history; begin again from the current position (now)",
+        "The change feed cannot resume at position \(position): compaction has removed that position, or it "
+          + "is not in this database's history; begin again from the current position (now)",
         .stateGone)
     }
     guard let records = try node.records.at(position.length) else {

@@ -148,8 +148,8 @@ struct ConsistencyGuard {
     guard options.consistency == .fresh || options.consistency == .settled else { return }
     guard try !service.isConfirmed(call.state), options.consistency == .fresh else { return }
     throw RegistryFailure.refused(
-      "A fresh read must be confirmed by a majority of the indexers, but "
-        + "JavaScript nodes and earlier releases do not support that",
+      "A fresh read needs confirmation from a majority of the indexers, but indexers "
+        + "that run JavaScript or an earlier release cannot confirm reads",
       .memberInDoubt)
   }
 }

@@ -70,7 +70,9 @@ enum MethodHandler: Sendable {
     }
     guard try batch.isNew(.model(operation)) else { return }
     switch operation {
-    case .noteCopies: throw RegistryFailure.refused("Only a node can report its own replicas", .badRequest)
+    case .noteCopies:
+      throw RegistryFailure.refused(
+        "A caller cannot report which replicas a node has; each node does that itself", .badRequest)
     case .redirect:
       throw RegistryFailure.refused(
         "A caller cannot redirect the former names of a model; the nodes do that themselves", .badRequest)
@@ -85,7 +87,7 @@ enum MethodHandler: Sendable {
     case .asSeen(let seen):
       guard case .model(let inner)? = try? Definition.registry.carried(by: seen) else {
         throw RegistryFailure.refused(
-          "The operation as-seen must contain a delete-version or rename-model operation when a caller sends it",
+          "A caller can use the operation \"as-seen\" only to wrap a delete-version or rename-model operation",
           .badRequest)
       }
       return try batch.append(inner, as: seen)

@@ -32,10 +32,11 @@ extension RegistryService {
     }
     throw fate == .skipped
       ? RegistryFailure.refused(
-        "The write had no effect: the node that accepted it was not a member at the write's place in the order",
+        "The write had no effect: in the common order of all logs, it comes at a "
+          + "place where the node that accepted it was not a member",
         .ignored)
       : RegistryFailure.refused(
-        "The outcome is unknown: the write took effect unless its node had been removed, and this "
-          + "node lacks the history to check that; ask a node that keeps more history", .fateUnknown)
+        "The outcome is unknown: this node lacks the history to check whether the node that accepted the write "
+          + "was still a member. If it was, the write took effect. Ask a node that keeps more history", .fateUnknown)
   }
 }

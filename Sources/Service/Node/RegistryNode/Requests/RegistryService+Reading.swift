@@ -39,7 +39,7 @@ extension RegistryService {
     if kind == "count" { query.sort = [] }
     let plans = query.plans
     guard !plans.isEmpty else {
-      throw FormError("after: expected the value of \"next\" from the reply to the previous count")
+      throw FormError("the field \"after\" must be the value of \"next\" from the reply to the previous count")
     }
     do {
       let executor = try QueryExecutor(plans, in: records, onlyCounts: kind == "count")
@@ -73,7 +73,7 @@ extension RegistryFailure {
   /// Refuses a query whose answer would lack records.
   package static func incompleteIndex(of range: RecordRange) -> RegistryFailure {
     .refused(
-      "The index \(range.index?.name ?? "") is not complete yet; unless "
-        + "`registry-admin schema set` is still running, run that command again", .indexIncomplete)
+      "The index \(range.index?.name ?? "") is not complete yet. If `registry-admin schema set` is "
+        + "still running, wait for it to finish; otherwise run that command again", .indexIncomplete)
   }
 }

@@ -72,7 +72,8 @@ enum Wait: Error, Equatable {
       .refused("The node has stored its writes, but a majority of the indexers has not signed them yet", .notSigned)
     case .signature(isStored: false):
       .refused(
-        "Nothing was stored: the write depends on records that a majority of the indexers has not signed yet",
+        "Nothing was stored: the write must be checked against records that "
+          + "a majority of the indexers has not signed yet",
         .noMajority)
     case .changes: .refused("There are no further changes yet", .notYet)
     case .yield: .repliesAreLarge

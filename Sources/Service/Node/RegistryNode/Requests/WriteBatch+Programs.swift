@@ -42,7 +42,7 @@ extension WriteBatch {
     }
     guard isRepeatable == false else { return }
     throw RegistryFailure.refused(
-      "The program \(program.fileName) is not deterministic: it gave two different answers to the "
-        + "same request; pass the time or a random value in the request instead", .notDeterministic)
+      "The program \(program.fileName) is not deterministic: it gave two different answers to the same "
+        + "request. If it needs the time or a random value, pass that value in the request", .notDeterministic)
   }
 }
