@@ -34,8 +34,8 @@ extension StoredSnapshot {
     if flaw != nil, manifest != nil { reporter.warning(condition) }
     if isStale {
       reporter.warning(
-        "snapshot \(number) may be stale: when it was made, no majority of the "
-          + "indexers confirmed that its node was up to date")
+        "snapshot \(number) may lack recent writes: the node that was backed up could not "
+          + "confirm with a majority of the indexers that it was up to date")
     }
   }
 }

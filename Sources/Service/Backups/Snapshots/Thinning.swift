@@ -75,7 +75,7 @@ package struct Thinning {
     guard let unreadable else { return }
     throw BackupFailure(
       .integrity, "unused large files were not deleted from the repository, because \(unreadable.condition)",
-      hint: "replace \(unreadable.path) from a copy of the repository, or remove it")
+      hint: "restore \(unreadable.path) from another copy of the backup repository, or delete \(unreadable.path)")
   }
 }
 

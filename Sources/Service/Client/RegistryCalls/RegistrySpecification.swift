@@ -77,7 +77,9 @@ extension Definition {
     let added = next.methodNames.filter { method($0) == nil }
     if let name = added.first(where: { RegistryMethod.named($0) != nil || $0 == ModelOperation.method }) {
       throw DescriptionError(
-        .invalid, "the schema would add the method \(name), which is built into every registry: choose another name")
+        .invalid,
+        "the schema would add the method \(name), but every registry already has "
+          + "a built-in method of that name; choose another name")
     }
     // The change feed uses these collection names for versions and branches.
     if let name = ["version", "ref"].first(where: { next.collection($0) != nil }) {

@@ -56,7 +56,9 @@ extension ConfiguredAccess {
     _ key: JSON, in name: String, _ wait: WriteWait, _ body: (inout Record) throws -> Void
   ) async throws -> Record {
     guard options.once == nil else {
-      throw RecordError("an update cannot be idempotent, since a retry would read a different record; use an operation")
+      throw RecordError(
+        "an update cannot be made idempotent, because each retry reads the record again and "
+          + "may send a different write; use an operation of the schema instead")
     }
     var (failed, repeatCount) = (JSON.null, 0)
     while true {

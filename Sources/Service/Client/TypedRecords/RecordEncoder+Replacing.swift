@@ -59,8 +59,8 @@ extension RecordEncoder {
 
   private var loss: RecordError {
     RecordError(
-      "the update would lose data: the stored items have fields that the Swift type lacks, "
-        + "and it is unclear to which of the new items those fields belong",
+      "the update would lose data: items of the stored list have fields that your Swift type "
+        + "lacks, and those items cannot be matched to the items of the updated list",
       at: codingPath)
   }
 }

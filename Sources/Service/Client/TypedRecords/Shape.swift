@@ -51,7 +51,7 @@ package indirect enum Shape: Sendable {
 
   init(replyOf operation: String, in definition: Definition) throws(RecordError) {
     guard case .program(let program)? = definition.method(operation), let type = program.replyType else {
-      throw RecordError("there is no operation \(operation) with a replyType")
+      throw RecordError("the schema has no operation \(operation) that declares a \"replyType\"")
     }
     self.init(type, in: definition.types)
   }

@@ -110,7 +110,8 @@ extension Definition {
     guard let read = try json.read("ifUnchanged", collection.record) else { return change }
     guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }
     guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
-      throw FormError("this record must have the same key as the \(member) given in the change").inside("ifUnchanged")
+      throw FormError("this record must have the same key as the field \"\(member)\" of the change").inside(
+        "ifUnchanged")
     }
     change.condition = .unchanged(read)
     return change

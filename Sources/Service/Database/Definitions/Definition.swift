@@ -96,7 +96,7 @@ package final class Definition: Sendable {
       let found = try operation(short)
       guard let program = item["program"]?.string, !program.contains("/"), let version = item["version"]?.unsigned
       else {
-        throw DispatchError("the program of the operation \(short) has no valid name and version")
+        throw DispatchError("the operation \(short) must specify its program with a valid name and version")
       }
       let replyType = item["replyType"]?.string
       _ = try replyType.map(types.encoding)

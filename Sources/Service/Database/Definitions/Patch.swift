@@ -218,7 +218,7 @@ extension Change {
           ? 0...0x1p53 - 1
           : type == "int" ? 1 - 0x1p52...0x1p52 - 1 : -.greatestFiniteMagnitude...(.greatestFiniteMagnitude)
         guard range.contains(sum) else {
-          throw Misfit(cause: "would have a value of \(name) that is out of range for \(type)")
+          throw Misfit(cause: "would overflow: the sum in the field \(name) is out of range for \(type)")
         }
         record[name] = .number(sum == 0 ? 0 : sum)
       case .require: break
@@ -247,7 +247,8 @@ extension Change {
     case .ne:
       throw Misfit(
         cause: stored[name].isAbsent
-          ? "has no \(name) to compare" : "has the value of \(name) that the condition ne excludes")
+          ? "has no \(name) to compare"
+          : "fails the condition ne (not equal), because its field \(name) equals the given value")
     default:
       // The field and the comparison identify the condition, too, if its value is long or has no JSON.
       let limit = (try? collection.json(step.operand))?[name]?.text() ?? ""

@@ -8,8 +8,9 @@ package enum WrittenRecords {
   package static let flag = "return"
   /// Why a write has held, and has no such reply.
   package static let missingText =
-    "the write has taken effect, but its records cannot be returned: an earlier attempt did not ask for "
-    + "them, a compaction has erased them, or they exceed 2 MiB or 252 levels of nesting"
+    "the write has taken effect, but the written records cannot be returned. Possible "
+    + "causes: an earlier attempt of this write did not ask for the records, a compaction has "
+    + "erased them, or they exceed 2 MiB or 252 levels of nesting"
   /// Many small patches can be about large records, and the note must fit into a block.
   private static let maximumSize = 2 << 20
 

@@ -80,7 +80,7 @@ extension DatabaseNode {
       }
     }
     guard text.isEmpty else {
-      throw StartError(description: "some members lack programs for the operations of the schema: \(text)")
+      throw StartError(description: "the schema's operations need programs that some members do not have: \(text)")
     }
   }
 

@@ -100,7 +100,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
         mismatch.isOtherDatabase
         ? ", which is not the database that the schema describes"
         : " with a different schema; to change the schema, set the option "
-          + "migrates, or run `registry-admin schema set`"
+          + "\"migrates\" to true, or run `registry-admin schema set`"
       throw StartError(description: "the store holds \(mismatch.found.name)\(rest)")
     }
   }

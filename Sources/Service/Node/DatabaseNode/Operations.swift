@@ -84,7 +84,9 @@ final class HandlerPrograms: OperationPrograms {
     _ request: JSON, by program: Definition.Program, of definition: Definition, get: (JSON?, JSON) throws -> JSON
   ) throws -> JSON {
     guard let handler = handlers[program.fileName] else {
-      throw CannotApply.program("the operation \(program.operation) needs a handler for \(program.fileName)")
+      throw CannotApply.program(
+        "the operation \(program.operation) cannot run, because this node has "
+          + "no handler for the program \(program.fileName)")
     }
     let context = OperationContext(definition)
     let result = withoutActuallyEscaping(get) { get in

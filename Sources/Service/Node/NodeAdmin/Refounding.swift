@@ -39,7 +39,8 @@ package enum Refounding {
     try node.base.storeChain()
     guard node.base.activeIndexers == [node.localKey] else {
       throw RegistryFailure.missingBlock(
-        "Cannot restore the registry from this backup, because the backup lacks some blocks of the registry's views")
+        "Cannot restore the registry, because the backup is incomplete: "
+          + "some blocks of the registry's views are missing")
     }
   }
 

@@ -108,7 +108,7 @@ package struct SchemaChange: Sendable {
       isSigned = true
     }
     let wait = Step.wait(
-      "the newest step of \(droppedName != nil ? "deleting the records" : "filling the indexes") is recorded")
+      "the latest step in \(droppedName != nil ? "deleting the records" : "filling the indexes") is recorded")
     guard try node.records.needsReindex() else {
       return try node.records.at(view.signedLength)?.needsReindex() == false ? .done : wait
     }

@@ -35,7 +35,8 @@ struct ChangeCheck {
         throw missing("operation", program.operation)
       }
       if let type = program.replyType, item.json["replyType"]?.string != type {
-        throw wrong("\(item.subject): its replyType must stay \(type)", at: item.place)
+        throw wrong(
+          "\(item.subject): the field \"replyType\" cannot be changed, and must remain \(type)", at: item.place)
       }
     }
     // A member that is behind would need two files under one name.

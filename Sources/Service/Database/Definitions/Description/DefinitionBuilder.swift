@@ -112,7 +112,9 @@ struct DefinitionBuilder {
       }
     }
     if let item = listed.first(where: { !$0.has("program") }) {
-      throw description.wrong("this operation needs a program, because it is not a put or delete of a collection", item)
+      throw description.wrong(
+        "this operation needs the field \"program\"; only the put and delete "
+          + "operations of a collection work without a program", item)
     }
     return derived + listed
   }
@@ -125,7 +127,7 @@ struct DefinitionBuilder {
     for (index, item) in operations.enumerated() {
       if let id = item.json["id"] {
         guard (firstID...1_000_000).contains(id.unsigned ?? 0) else {
-          throw description.wrong("id must be a number from \(firstID) to 1000000", item)
+          throw description.wrong("the field \"id\" must be a number from \(firstID) to 1000000", item)
         }
         continue
       }

@@ -27,7 +27,7 @@ extension Description {
         }
         guard twin.json != moved(item.json) else { continue }
         throw DescriptionError(
-          .incompatible, "\(name): the database already has a different \(item.subject)",
+          .incompatible, "\(name): \(item.subject) already exists in the database, with a different definition",
           hint: "choose another name; for a table, use --name")
       }
       if !items.isEmpty { result[list.rawValue] = .array(items) }

@@ -96,8 +96,8 @@ package struct Description {
     }
     guard let list = given.array, !list.isEmpty, lists.isDisjoint(with: object.keys) else {
       throw wrong(
-        "the field \"stages\" must be a non-empty list, and a schema with stages must define all "
-          + "its types, collections, indexes and operations inside the stages",
+        "the field \"stages\" must be a non-empty list, and cannot be combined with types, "
+          + "collections, indexes or operations at the top level of the schema",
         at: ["stages"])
     }
     var places: [List: [ExactText: Int]] = [:]

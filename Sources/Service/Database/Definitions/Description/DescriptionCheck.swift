@@ -82,7 +82,8 @@ struct DescriptionCheck {
     }
     for member in ["external", "versions", "trigger", "unsafe", "versionField"] where item.has(member) {
       throw description.wrong(
-        "\(member) is not supported, because this database runs without generated code", item, at: [member])
+        "the field \"\(member)\" is not supported: it requires generated code, which this database does not run", item,
+        at: [member])
     }
   }
 
@@ -91,11 +92,12 @@ struct DescriptionCheck {
     guard program?["name"]?.string.map(Self.isName) == true, program?["version"]?.unsigned != nil,
       program?.object?.count == (program?["sha256"] == nil ? 2 : 3)
     else {
-      throw description.wrong("program must be like {\"name\": \"counter\", \"version\": 1}", item, at: ["program"])
+      throw description.wrong(
+        "the field \"program\" must be an object like {\"name\": \"counter\", \"version\": 1}", item, at: ["program"])
     }
     guard program?["sha256"] == nil || Definition.pin(in: program) != nil else {
       throw description.wrong(
-        "sha256 must be the 64 hex digits that `sha256sum` prints", item, at: ["program", "sha256"])
+        "the field \"sha256\" must be the 64 hex digits that `sha256sum` prints", item, at: ["program", "sha256"])
     }
     let sharers = description.whole[.operations].map { $0.json["program"] }.filter {
       $0?["name"] == program?["name"] && $0?["version"] == program?["version"]
@@ -136,15 +138,16 @@ struct DescriptionCheck {
     let (type, isIndex) = (collection.json["schema"]?.string ?? "", item.list == .indexes)
     guard case .structure(let record)? = schema.types[type]?.kind else {
       throw description.wrong(
-        "the field \"schema\" must name a type that has fields, which \(type) is not", item, at: ["schema"])
+        "the field \"schema\" must name a type with fields, but \(type) is not such a type", item, at: ["schema"])
     }
     guard item.json["key"]?["map"] == nil else {
-      throw wrong("a key with a map function is not supported, because it needs code")
+      throw wrong("a key cannot be computed by a \"map\" function; list the fields of the key instead")
     }
     let paths = item.json["key"]?.array?.compactMap(\.string) ?? []
     guard !paths.isEmpty, Set(exactly: paths).count == item.json["key"]?.array?.count else {
       let example = item.json["key"]?.string ?? record.fields.first?.name ?? "id"
-      throw wrong("key must list one or more different fields, like [\(JSON.string(example))]")
+      throw wrong(
+        "\"key\" must be a list of one or more field names without duplicates, like [\(JSON.string(example))]")
     }
     do throws(DatabaseError) {
       if isIndex {
@@ -161,8 +164,8 @@ struct DescriptionCheck {
         throw wrong(
           "the type of the field \(path) cannot be part of a key",
           hint:
-            "a key field must be a single value of type string, uint, int, float64, "
-            + "date, buffer, fixed32, or an enum without strings")
+            "a key field must be a single value of type string, uint, int, float64, date, buffer or "
+            + "fixed32, or of an enum type that does not set \"strings\": true")
       default: throw wrong("\(error)")
       }
     }

@@ -56,8 +56,8 @@ package struct Evolution {
         changed.structure(value)?.flagsPosition != -1
       {
         problems.append(
-          "\(value) has no optional field and cannot get one, because it is "
-            + "the value type of the map \(type.fullName)")
+          "Cannot add a first optional field to the type \(value), because the "
+            + "map \(type.fullName) uses that type for its values")
       }
       if case .enumeration(let before) = type.kind, case .enumeration(let after) = next.kind,
         before.offset != after.offset || isRunning && before.strings != after.strings
@@ -65,15 +65,16 @@ package struct Evolution {
         problems.append("The values of an enum would change: \(type.fullName)")
       }
       if zip(type.versions, next.versions).contains(where: { $0 != $1 }) {
-        problems.append("The version of an existing part of a type was changed: \(type.fullName)")
+        problems.append("The version number of an existing field, enum value or alias cannot change: \(type.fullName)")
       }
       if next.versions.dropFirst(type.versions.count).contains(where: { $0 <= old.version }) {
-        problems.append("A new part of a type must have a version above that of the old schema: \(type.fullName)")
+        problems.append(
+          "A new field or enum value must have a higher version number than the old schema: \(type.fullName)")
       }
     }
     for type in new.types where known[type.fullName] == nil {
       if type.versions.contains(where: { $0 <= old.version }) {
-        problems.append("A new type must have a version above that of the old schema: \(type.fullName)")
+        problems.append("A new type must have a higher version number than the old schema: \(type.fullName)")
       }
     }
   }
@@ -81,7 +82,9 @@ package struct Evolution {
   private mutating func compare(
     _ name: String, _ old: StructDefinition, _ new: StructDefinition, since version: Int
   ) {
-    if old.compact != new.compact { problems.append("A struct cannot become or stop being compact: \(name)") }
+    if old.compact != new.compact {
+      problems.append("The setting \"compact\" of an existing type cannot change: \(name)")
+    }
     if old.flagsPosition != new.flagsPosition, old.flagsPosition >= 0 {
       problems.append("The flagsPosition of a struct cannot change: \(name)")
     }
@@ -123,7 +126,8 @@ package struct Evolution {
         if entry.json["key"] != next.json["key"] || !before.collection.isExactly(after.collection)
           || before.unique != after.unique
         {
-          problems.append("Key, collection or uniqueness of an index changed: \(entry.fullName)")
+          problems.append(
+            "An existing index cannot change its key, its collection or whether it is unique: \(entry.fullName)")
         }
         if before.deprecated == true, after.deprecated != true {
           problems.append(
@@ -136,7 +140,7 @@ package struct Evolution {
 
   private mutating func compare(_ name: String, _ old: CollectionDefinition, _ new: CollectionDefinition) {
     if old.key.map({ ExactText($0) }) != new.key.map({ ExactText($0) }) || !old.schema.isExactly(new.schema) {
-      problems.append("Key or schema of a collection changed: \(name)")
+      problems.append("An existing collection cannot change its key or the type of its records: \(name)")
     }
     if old.hasVersionPrefix != new.hasVersionPrefix {
       problems.append(

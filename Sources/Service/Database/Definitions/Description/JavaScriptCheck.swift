@@ -44,7 +44,7 @@ struct JavaScriptCheck {
     }
     switch type.kind {
     case .alias(let target, _):
-      return target == "bool" ? "bool is stored as a flag, so it cannot have an alias" : order(target)
+      return target == "bool" ? "the type bool cannot have an alias; use bool directly" : order(target)
     case .array(let content), .record(_, let content): return order(content)
     case .structure(let structure):
       let first = structure.fields.firstIndex { $0.hasFlag || $0.inline == true }

@@ -51,8 +51,8 @@ struct TypeCheck {
     description.wrong(
       "the type has more than \(Self.maximumFlagCount) optional fields", item,
       hint:
-        "optional fields after the first \(Self.maximumFlagCount) must be single values of built-in "
-        + "types: put lists and fields of other types first, or make them required"
+        "only the first \(Self.maximumFlagCount) optional fields can be lists or have a type that "
+        + "is not built in; move such fields to the front, or make them required"
     )
   }
 
@@ -64,7 +64,8 @@ struct TypeCheck {
       let field = structure.fields.first(where: \.isNullable)
     {
       throw description.wrong(
-        "field \(field.name): a type that ends in ? is not allowed in a compact type or in the value of a map", item)
+        "field \(field.name): a type name cannot end in \"?\" inside a "
+          + "compact type, or inside the value type of a map", item)
     }
     var (rest, seen) = ([item.fullName], Set<String>())
     while let type = rest.popLast() {
@@ -94,7 +95,8 @@ struct TypeCheck {
   private func check(_ item: Description.Item) throws(DescriptionError) {
     let given = (item.json.object?.keys ?? []).filter { !["name", "namespace"].contains($0) && item.has($0) }
     guard let kind = Self.kinds.first(where: { given.contains($0[0]) }) else {
-      throw description.wrong("a type must have one of the keys fields, enum, alias, array or record", item)
+      throw description.wrong(
+        "a type definition must contain one of \"fields\", \"enum\", \"alias\", \"array\" or \"record\"", item)
     }
     if let other = given.first(where: { !kind.contains($0) }) {
       throw description.wrong(
@@ -108,10 +110,11 @@ struct TypeCheck {
       let texts = values.compactMap { $0.string ?? $0["key"]?.string }.filter(Self.isWritable)
       guard !values.isEmpty, Set(exactly: texts).count == values.count else {
         throw description.wrong(
-          "enum must list one or more different strings, without \\ or control characters", item, at: ["enum"])
+          "the field \"enum\" must list one or more strings, without duplicates, backslashes or control characters",
+          item, at: ["enum"])
       }
       guard !item.has("offset") || item.json["offset"]?.unsigned != nil else {
-        throw description.wrong("offset must be a whole number, 0 or greater", item, at: ["offset"])
+        throw description.wrong("the field \"offset\" must be a whole number, 0 or greater", item, at: ["offset"])
       }
     case "record" where item.json["key"] != "string":
       throw description.wrong(
@@ -126,7 +129,7 @@ struct TypeCheck {
   private func checkFields(_ item: Description.Item) throws(DescriptionError) {
     let form = "a field looks like {\"name\": \"id\", \"type\": \"uint\", \"required\": true}"
     guard let fields = item.json["fields"]?.array else {
-      throw description.wrong("fields must be a list", item, at: ["fields"], hint: form)
+      throw description.wrong("the value of \"fields\" must be a list", item, at: ["fields"], hint: form)
     }
     // Its values would have no bytes, and a list of them no limit.
     guard !fields.isEmpty || !item.has("compact") else {
@@ -157,7 +160,7 @@ struct TypeCheck {
       let type = field["type"]?.string ?? ""
       if field["array"] == true, type == "bool" || Self.bits.contains(type) {
         throw description.wrong(
-          "field \(name): \(type) is stored as a flag, so it cannot be a list", item, at: place,
+          "field \(name): a list of \(type) is not supported", item, at: place,
           hint: "use a list of uint")
       }
       if let fill = field["fill"], !fill.isNull,
@@ -183,7 +186,8 @@ struct TypeCheck {
           !["required", "array", "inline"].contains(where: { field[$0] == true })
         else {
           throw description.wrong(
-            "field \(name): ? is allowed only after a built-in type, in a field that is neither a list nor required",
+            "field \(name): the suffix \"?\" is allowed only on a built-in type, and "
+              + "only if the field is neither a list nor required",
             item, at: place)
         }
       } else if !Self.bits.contains(type) {
@@ -206,7 +210,7 @@ struct TypeCheck {
     }
     guard !["raw", "none"].contains(name) else {
       throw description.wrong(
-        "\(subject) \(name) does not encode its own length, so it cannot be stored", item, at: place,
+        "\(subject) \(name) is not supported, because its encoding does not record where a value ends", item, at: place,
         hint: "use the type buffer for arbitrary bytes")
     }
   }

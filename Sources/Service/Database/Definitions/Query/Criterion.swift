@@ -94,10 +94,9 @@ extension RecordCollection {
       let isOneText = isQuoted(value) && value.count { $0 == value.first } == 2
       guard isOneText || !value.contains(where: "<>=".contains) else {
         throw FormError(
-          "the value \(value.prefix(100)) seems to contain another condition: join conditions only "
-            + "with \"and\", and begin each with one of the fields "
-            + "\(fields.map(\.path).joined(separator: ", ")); put a value that contains <, > or = in quotation "
-            + "marks")
+          "the value \(value.prefix(100)) contains <, > or =, so it looks like another condition. If it is a "
+            + "value, put it in quotation marks. Otherwise, join the conditions with \"and\", and begin each with "
+            + "one of these fields: \(fields.map(\.path).joined(separator: ", "))")
       }
       var json =
         value.isEmpty ? .null : json(String(isQuoted(value) ? value.dropFirst().dropLast() : value), for: field)

@@ -101,10 +101,10 @@ package struct Query: Sendable {
       RecordRange(collection, index: $0).key.map(\.path).joined(separator: ", ")
     }
     guard first.plans.isEmpty else {
-      throw FormError("after: expected the value of \"next\" from the previous page of the same query")
+      throw FormError("the field \"after\" must be the value of \"next\" from the previous page of the same query")
     }
     throw FormError(
-      "a bound with several fields must use the leading fields of one of these keys: "
+      "a range over several fields must use the first fields of one of these keys: "
         + "\(keys.joined(separator: "; or ")); use \"where\" to compare other fields"
     )
   }
@@ -123,7 +123,8 @@ package struct Query: Sendable {
   }
 
   package static func warning(ofText path: String) -> String {
-    "the field \(path) is text, so the range compares characters, not numbers or dates: 9 comes after 10"
+    "the field \(path) is text, so its values are compared character by "
+      + "character, not as numbers or dates: \"9\" sorts after \"10\""
   }
 
   package var warnings: [String] { textsComparedWithNumbers.map(Self.warning) }

@@ -88,8 +88,8 @@ extension Resolution {
     let conflict = try Self.id(members[Self.dismiss] ?? .null)
     guard let names = members["names"]?.array, conflict.isAbout(names) else {
       throw FormError(
-        "the field \"names\" and the conflict id do not belong to the same conflict; `ab-linearize "
-          + "conflicts --dismissals` prints valid requests to dismiss conflicts")
+        "cannot dismiss the conflict, because the field \"names\" does not match the conflict "
+          + "id; `ab-linearize conflicts --dismissals` prints valid requests")
     }
     self.init(conflict: conflict, changes: [], names: names, writeID: nil)
   }
@@ -106,7 +106,7 @@ extension Resolution {
     let parts = (json.string ?? "").split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let series = Hex.decode(String(parts[0])), series.count == WriteID.seriesSize,
       let number = UInt64(parts[1]), number < WriteID.numberLimit
-    else { throw FormError("expected 32 hex digits, a slash and a number in writeId; found \(json)") }
+    else { throw FormError("the field \"writeId\" must consist of 32 hex digits, a slash and a number; found \(json)") }
     return WriteID(series: series, number: number)
   }
 
@@ -126,8 +126,8 @@ extension Resolution {
       let patched = try? patch.patching(read), (try? collection.bytes(patched) == collection.bytes(put.value)) == true
     else {
       throw FormError(
-        "the patch in asPatch does not turn the record in ifUnchanged into the record to be "
-          + "written; if you have edited that record, remove the field asPatch")
+        "the repair request is inconsistent: applying \"asPatch\" to the record in \"ifUnchanged\" does not "
+          + "give the new record; if you have edited the new record, remove the field \"asPatch\"")
     }
     return patch
   }

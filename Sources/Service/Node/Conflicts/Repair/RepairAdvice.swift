@@ -11,21 +11,21 @@ package enum RepairAdvice {
       switch self {
       case .laterWork: "the record was changed later, and repeating the lost write would erase that change"
       case .secondCreation: "two nodes have both created a record with this key; one of the records needs another key"
-      case .unseenWork: "the write would overwrite changes that the node which accepted it had not seen"
+      case .unseenWork: "repeating the write would overwrite changes that its original node had not seen"
       case .unknownOutcome:
-        "this node cannot tell whether the write first succeeded at the node "
-          + "that accepted it, before the logs were merged"
+        "the write may already have failed at its original node, before the logs were merged; this node cannot tell"
       case .doesNotFit:
         "the lost change cannot be applied to the current record: a condition fails, or a sum is out of range"
       case .alreadyThere: "the record already has the lost values"
       case .superseded:
-        "a later lost write changed the same fields, and repairing that write restores the result of both"
+        "another lost write changed the same fields later; repair that later write, whose result includes this change"
       case .sentAgain: "the caller has already sent the write again"
       case .earlierRelease:
-        "the record was changed later, and may already be repaired: earlier "
-          + "releases of hypertools did not record their repairs"
+        "the record was changed later, possibly by a repair that an earlier "
+          + "release of hypertools made but did not record"
       case .notAboutRecords:
-        "a call of a program, or a change to a model or to the schema, cannot be repeated by a repair request"
+        "a repair request cannot repeat this kind of write (a call of a "
+          + "program, or a change to a model or to the schema)"
       case .dropped: "the collection was dropped"
       case .modelWithVersions:
         "repeating the write would delete or create a model that has versions; "

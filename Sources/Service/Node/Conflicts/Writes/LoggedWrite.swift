@@ -95,10 +95,12 @@ package struct LoggedWrite {
     switch effect {
     case .unknown(let reason): WriteOutcome(kind: .unknown, reason: reason)
     case .skipped:
-      WriteOutcome(kind: .ignored, reason: "its node was no member at this place")
+      WriteOutcome(
+        kind: .ignored, reason: "its node was no member at this place")
     case .applied(let blocks, let doubt):
       (try? outcome(blocks, doubt, view))
-        ?? WriteOutcome(kind: .unknown, reason: "this node does not store the view at this place in the order")
+        ?? WriteOutcome(
+          kind: .unknown, reason: "this node does not store the history of the records from the time of this write")
     }
   }
 

@@ -34,9 +34,10 @@ struct FilelessMembers: CustomStringConvertible {
     let (subject, vote) =
       keys.count == 1
       ? ("has sent no heartbeat, so it", "its vote") : ("have sent no heartbeat, so each", "the vote of each")
-    return "a version needs \(needed) replicas, but can get only \(possible): \(keys.joined(separator: ", ")) "
-      + "\(subject) either runs other software that keeps no files, such as a JavaScript member, or was never "
-      + "connected to a node; add members with --drives until they are the majority, or remove \(vote) with "
-      + "`registry-admin add-writer --no-vote \(keys.count == 1 ? keys[0] : "KEY")`"
+    return "too few members can store files: a version needs \(needed) replicas, but can get only \(possible). "
+      + "\(keys.joined(separator: ", ")) \(subject) either runs software that stores no files (such as a "
+      + "JavaScript member) or has never connected to a node. Add members with --drives until they are the "
+      + "majority, or remove \(vote) with `registry-admin add-writer --no-vote "
+      + "\(keys.count == 1 ? keys[0] : "KEY")`"
   }
 }

@@ -104,7 +104,7 @@ final class LocalReplicas {
         isUrgent: leases.holds[key.id] != nil
       ) { [notes = models.notes] id in
         guard let version = try notes?.version(key.name.text, id) else {
-          throw FetchJob.Obstacle("the version is not in this node's view")
+          throw FetchJob.Obstacle("this node's copy of the database does not contain the version")
         }
         return version
       }

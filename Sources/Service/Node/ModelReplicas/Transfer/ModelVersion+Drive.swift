@@ -25,7 +25,7 @@ extension ModelVersion.Pin {
   package func check(_ log: Hypercore) throws {
     guard try log.key != key || length > 0 && log.treeHash(at: length) != treeHash else { return }
     throw VersionMismatch(
-      description: "the log \(KeyIdentifier.encode(log.key)) has blocks that differ from those in the version")
+      description: "the data in the log \(KeyIdentifier.encode(log.key)) does not match the published version")
   }
 }
 

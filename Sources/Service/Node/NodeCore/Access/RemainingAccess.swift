@@ -61,8 +61,9 @@ package struct RemainingAccess {
     if live?.permittedWriters.contains(member) == true {
       add(
         .nodePermission,
-        "this node still gives the removed node a permission: delete the removed node's line in the --rights "
-          + "file, or restart without the --allow-write or --admin for its key, or without --open-write")
+        "the removed node still has a permission at this node. Delete the removed node's "
+          + "line from the --rights file, or restart this node without the option that gives "
+          + "the permission (--allow-write, --admin or --open-write)")
     }
     guard isRestricted || !ways.isEmpty else { return }
     add(
@@ -72,7 +73,7 @@ package struct RemainingAccess {
           ? "look in those options and files, and in --peer, for the removed node's keys"
           : "look in those options and files for the keys "
             + "\(keys.map { KeyIdentifier.encode($0) }.joined(separator: " and "))")
-        + ", and replace the tokens that the removed node's machine knows")
+        + "; also replace every token that is known on the removed node's machine")
     if !isPrivate {
       add(.isPublic, "the database is public, so whoever reaches a node can read it", "registry-admin privacy private")
     }
@@ -111,7 +112,7 @@ package struct RemainingAccess {
       guard !names.isEmpty else { return }
       add(kind, "\(text): \(names.joined(separator: ", "))", all: names.map(Self.revoking))
     }
-    take(.keyGrant, "the removed node still has access through these grants to its keys", where: keys.contains)
+    take(.keyGrant, "the removed node still has access, because these grants name its keys", where: keys.contains)
     guard let history else {
       return take(.review, "review these grants, which the removed node may have made or seen") { _ in true }
     }
@@ -119,8 +120,8 @@ package struct RemainingAccess {
     guard !rest.isEmpty else { return }
     add(
       .review,
-      "`registry-admin grants` lists \(counted(rest.count, "other name")): revoke each grant whose token was "
-        + "sent to the removed node, or whose token or identity file is on that node's machine")
+      "also review the \(counted(rest.count, "other name")) in `registry-admin grants`. Revoke a grant if its "
+        + "token was ever sent to the removed node, or if that node's machine holds its token or identity file")
   }
 
   private mutating func addMembers(_ added: Set<Fixed32>) {
@@ -151,8 +152,8 @@ package struct RemainingAccess {
     for wait in live?.secretWaits ?? [] { add(.clusterSecret, wait.sentence) }
     add(
       .clusterSecret,
-      "if the removed node knows the current --cluster-secret, it can join again: create a new "
-        + "secret at one node, and copy it to all remaining nodes; no restart is needed",
+      "the removed node can join again if it knows the current --cluster-secret. To prevent that, "
+        + "create a new secret and copy it to all remaining nodes; no restart is needed",
       // A container gets the file from outside, and cannot write it.
       all: file.flatMap { access($0, W_OK) == 0 ? ["openssl rand -hex 32 >\(SafeText.word($0))"] : nil } ?? [])
   }

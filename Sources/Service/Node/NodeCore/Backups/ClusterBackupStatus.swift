@@ -31,7 +31,8 @@ package struct ClusterBackupStatus: Sendable {
   /// Says that nobody backs up a cluster that has had backups; nil if somebody does, or if nobody is meant to.
   package var neglect: String? {
     if last.isExpected, isScheduled == false { return "no member runs with --backup any more" }
-    return isRestoredWithoutBackups ? "nobody backs up this restored cluster" : nil
+    return isRestoredWithoutBackups
+      ? "this cluster was restored from a backup, and no new backups of it are being made" : nil
   }
 
   /// This is no problem for the node's health, since a drill needs no backups.
