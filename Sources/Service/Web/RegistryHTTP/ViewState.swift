@@ -29,7 +29,8 @@ struct ViewState: Equatable, CustomStringConvertible {
     let bare = EntityTag.bare(text)
     let position = try? ChangePosition(bare)
     guard let length = UInt64(bare) ?? (position?.hash == nil ? nil : position?.length) else {
-      throw .badRequest("the parameter at must be a length of the view or an ETag, not \(text)")
+      throw .badRequest(
+        "the parameter \"at\" must be an ETag or a length of the view (a number of blocks), not \(text)")
     }
     self.init(length: length, hash: position?.hash)
   }
@@ -46,7 +47,8 @@ struct ViewState: Equatable, CustomStringConvertible {
     guard length <= view.length else {
       throw Refusal(
         .notFound, "NO_SUCH_STATE",
-        "there is no state at length \(length), because the view has only \(view.length) blocks")
+        "the requested state of the database does not exist at this node: the "
+          + "view has only \(view.length) blocks, not \(length)")
     }
     guard !view.cut.lacks(stateAt: length) else {
       throw Refusal(
@@ -57,7 +59,8 @@ struct ViewState: Equatable, CustomStringConvertible {
     guard hash == nil || hash == found else {
       throw Refusal(
         .gone, "STATE_GONE",
-        "the order of the newest log entries has changed since state \(self); start again without the parameter at")
+        "the requested state of the database (\(self)) no longer exists, because the newest "
+          + "writes were reordered; start again without the parameter \"at\"")
     }
     guard let database = try node.records.at(length) else {
       throw Refusal.badRequest("cannot read the state at length \(length), which is in the middle of a transaction")

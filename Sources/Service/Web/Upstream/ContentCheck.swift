@@ -41,7 +41,7 @@ package struct ContentCheck {
   package static func obstacle(toChecking file: FileList.File) -> UpstreamFailure? {
     guard case .xet = file.content else { return nil }
     return .unsupported(
-      "\(file.path) is a large file of a Xet V2 repository (storageVersion 2), which mirrors do not support: "
-        + "it has no SHA-256 by which to verify it")
+      "cannot mirror \(file.path): the upstream stores this file in the Xet V2 format "
+        + "(storageVersion 2), which provides no SHA-256 to verify the download")
   }
 }

@@ -36,8 +36,8 @@ final class HostResolver: Sendable {
     let end = lookup.start + (hasProxy && isName ? Self.proxyPatience : Self.lifetime)
     guard let found = lookup.answer.wait(milliseconds: end - min(end, now), until: { $0 != nil }) ?? .some([]) else {
       throw UpstreamFailure.wrong(
-        "redirects or links to \(address.origin), which is in a private network; "
-          + "--upstream-redirect \(address.origin) allows that")
+        "redirects or links to \(address.origin), which is in a private network; to "
+          + "allow this address, pass --upstream-redirect \(address.origin)")
     }
     guard found.isEmpty else { return .addresses(found) }
     if hasProxy { return .proxy }

@@ -113,8 +113,8 @@ package struct HubSnapshot: Sendable {
     // So the public hub shows a gated model to those who may not read it.
     if (digits ?? xetHash)?.hasPrefix("*") == true {
       throw UpstreamFailure.gated(
-        "hides the hash of \(path), because access is gated; the owner of the "
-          + "token in --upstream-token must accept the licence")
+        "hides the hash of \(path) until you accept the licence; accept it "
+          + "with the account whose token is in --upstream-token")
     }
     if digits == nil, xetHash != nil { return .xet(gitID: id) }
     guard let large else { return .small(gitID: id) }

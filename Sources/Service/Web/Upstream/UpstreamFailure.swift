@@ -58,10 +58,13 @@ extension Curl {
     case _ where error.text.hasPrefix("Unsupported proxy") || error.text.contains("@") && !way.isEmpty:
       .misconfigured(
         subject
-          + "cannot be reached, because \(address.proxyVariable ?? "the proxy") is not "
-          + "a valid address; percent-encode the password in it"
+          + "cannot be reached, because \(address.proxyVariable ?? "the proxy") is not a valid "
+          + "address; if the address contains a password, percent-encode the password"
       )
-    case 77: .misconfigured(subject + "cannot be verified, since the file in CURL_CA_BUNDLE is unusable: \(cause)")
+    case 77:
+      .misconfigured(
+        subject
+          + "has a certificate that cannot be checked, because the file named by CURL_CA_BUNDLE is unusable: \(cause)")
     case 60:
       .misconfigured(
         subject
@@ -88,10 +91,12 @@ extension Curl {
   func failure(_ head: Head, about thing: String, of name: String) -> UpstreamFailure {
     let (id, subject) = (HubName.id(of: name), subject(head.address))
     let words = head["x-error-message"].map { ": " + $0.prefix(200).filter { (" "..."~").contains($0) } } ?? ""
-    let way = head.address.proxyVariable.map { "; the proxy in \($0) may block it" } ?? ""
+    let way = head.address.proxyVariable.map { "; the proxy in \($0) may be blocking the request" } ?? ""
     return switch head.status {
     case _ where head["x-error-code"] == "GatedRepo":
-      .gated("serves \(id) only with a token in --upstream-token whose owner has accepted the licence")
+      .gated(
+        "serves \(id) only to users who have accepted its licence; pass "
+          + "the token of such a user with --upstream-token")
     case 401 where subject.isEmpty, 403 where subject.isEmpty && head.isAboutToken:
       .misconfigured((hasToken ? "does not accept the" : "needs a") + " token in --upstream-token" + words)
     case 407: refusal(byProxy: head.status, at: head.address)
@@ -101,7 +106,8 @@ extension Curl {
     case 503 where head.waitSeconds ?? 0 > 1: .limited(seconds: min(head.waitSeconds ?? 0, 30))
     case 408, 500...:
       .unavailable(
-        subject + "fails with the status \(head.status)" + (head.waitSeconds.map { ", and asks to wait \($0) s" } ?? "")
+        subject + "fails with the HTTP status \(head.status)"
+          + (head.waitSeconds.map { ", and asks to wait \($0) s" } ?? "")
       )
     default:
       .wrong(

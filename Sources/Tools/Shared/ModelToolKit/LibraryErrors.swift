@@ -79,9 +79,9 @@ extension ModelFailure: ToolErrorConvertible {
       )
     case .otherView(let found, let place):
       ToolError(
-        .integrity, "\(place) serves the view \(KeyIdentifier.encode(found)), which is not the view given with --view",
-        hint: "the node may belong to another registry; to name the registry, pass --base "
-          + "with the key that `registry-admin key base` prints on a node")
+        .integrity, "\(place) serves a different view (\(KeyIdentifier.encode(found))) from the view given with --view",
+        hint: "the node may belong to another registry; run `registry-admin key base` on a node "
+          + "of the registry that you want, and pass that key with --base")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: ToolError.listingHint)
     case .inTrash(let address):
@@ -108,8 +108,8 @@ extension ModelFailure: ToolErrorConvertible {
     case .unconfirmed(let waits):
       ToolError(
         .temporary,
-        "nothing was changed, because a majority of the indexers has not "
-          + "yet confirmed that the node's data is current",
+        "nothing was changed: the node must first confirm that its data is current, "
+          + "and a majority of the indexers has not answered yet",
         hints: waits)
     case .missingBlock(let index, let isNodeRunning):
       ToolError(
@@ -145,17 +145,17 @@ extension ModelFailure: ToolErrorConvertible {
       return error
     case .signatures(let waits):
       return ToolError(
-        .temporary, "\(name) is still waiting to be signed by a majority of the indexers: \(outcome)",
+        .temporary, "\(name) is still waiting to be signed by a majority of the indexers; \(outcome)",
         hints: waits + [again])
     case .copies(let reply, let place):
       let cause =
         reply.obstacle.map { "\(place) cannot store a replica: \($0)" }
-        ?? "a member stores a replica only if it runs with --drives and has room; run "
-        + "`registry-admin status` on that member for details"
+        ?? "a member stores replicas only if it runs with --drives and has free space; run "
+        + "`registry-admin status` on each member that lacks the replica"
       return ToolError(
         .temporary,
         "\(name) has only \(reply.holders.count) of \(counted(reply.needed, "required replica")), and is "
-          + "waiting for a replica at \(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
+          + "waiting for a replica at \(reply.lacking.joined(separator: ", ")); \(outcome)", hints: [cause, again])
     }
   }
 }

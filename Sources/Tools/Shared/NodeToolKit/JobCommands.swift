@@ -44,8 +44,8 @@ struct JobCommands: ScheduledJobs {
     guard wasUsed, !System.names(in: folder + "/snapshots").contains(where: { $0.hasSuffix(".tar.zst") }) else {
       return nil
     }
-    return "the backup folder \(folder) no longer contains the earlier snapshots: mount its disk, or start "
-      + "a new series of backups with `registry-admin backup --store "
+    return "the earlier snapshots are missing from the backup folder \(folder), perhaps because its disk is not "
+      + "mounted; mount the disk, or start a new series of backups with `registry-admin backup --store "
       + "\(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
   }
 

@@ -23,7 +23,9 @@ struct JobOptions: ParsableArguments {
     transform: DurationArgument.age)
   var historyAge: DurationArgument?
 
-  @Flag(name: .customLong("drop-hashes"), help: "With --keep-history: also delete the hashes of the deleted history.")
+  @Flag(
+    name: .customLong("drop-hashes"),
+    help: "With --keep-history: free more space by also deleting the hashes that verify the deleted history.")
   var dropsHashes = false
 
   var given: [String] {

@@ -19,13 +19,14 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("allow-write"),
     help: ArgumentHelp(
-      "Let the caller with this key write; repeatable. Once this option is "
-        + "given, only callers with a permission can write.", valueName: "key"))
+      "Give write permission to the caller with this key; repeatable. With this "
+        + "option, callers that have no permission cannot write.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
     name: .customLong("admin"),
-    help: ArgumentHelp("Let this caller key write, and add and remove members; repeatable.", valueName: "key"))
+    help: ArgumentHelp(
+      "Allow the caller with this key to write, and to add and remove members; repeatable.", valueName: "key"))
   var administrators: [KeyArgument] = []
 
   @Flag(name: .customLong("open-write"), help: "Let every caller write.")
@@ -40,7 +41,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("advertise"),
     help: ArgumentHelp(
-      "The HOST:PORT at which other members reach this node, or none; repeatable.", valueName: "address"))
+      "The HOST:PORT at which other members reach this node; repeatable. "
+        + "Pass --advertise none to announce no address.", valueName: "address"))
   var advertised: [String] = []
 
   @Option(
@@ -58,8 +60,8 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("keep"),
     help: ArgumentHelp(
-      "With --drives: the disk space for model files, such as 200G. The node exceeds "
-        + "this limit if a version needs its replica to reach a majority.",
+      "With --drives: the disk space for model files, such as 200G. The node exceeds this limit "
+        + "if a version would otherwise have too few replicas for a majority.",
       valueName: "size")
   )
   var keptSize: SizeArgument?

@@ -34,8 +34,7 @@ struct RightsFile: RightsSource {
     let option = hasKeys ? "--rights" : "--http-tokens"
     return NodeWait(
       .permissionsFile,
-      "a valid \(option) file, without which the node cannot restart; the "
-        + "node's messages say what is wrong with the file")
+      "a valid \(option) file (the node cannot restart with the current file; see the node's messages for the error)")
   }
 
   /// Follows the file. One that is gone or unreadable changes nothing. One with a mistake gives no new right, but still

@@ -8,22 +8,23 @@ package struct VotingOptions: ParsableArguments {
   @Option(
     name: .customLong("ack-interval"),
     help: ArgumentHelp(
-      "About how long an indexer waits before it votes on the writes of other members; 0 for never.",
+      "The approximate time that an indexer waits before it votes on the "
+        + "writes of other members; 0 means that it never votes.",
       valueName: "time"))
   package var interval = DurationArgument(milliseconds: 10)
 
   @Option(
     name: .customLong("ack-threshold"),
     help: ArgumentHelp(
-      "Vote before --ack-interval has passed if other members have sent at least "
-        + "this many updates per indexer; 0 turns early votes off.", valueName: "n"))
+      "Vote without waiting for --ack-interval once the number of updates received from other "
+        + "members reaches n times the number of indexers; 0 turns early votes off.", valueName: "n"))
   package var threshold = 4
 
   @Option(
     name: .customLong("write-delay"),
     help: ArgumentHelp(
-      "Indexers take turns at writing under heavy load. This is the longest time that "
-        + "a write waits for this node's turn; 0 disables the turns.",
+      "The longest time that a write is delayed under heavy load, when the "
+        + "indexers take turns at writing; 0 turns the delay off.",
       valueName: "time"))
   package var writeDelay = DurationArgument(milliseconds: Int64(NodeDriver.Settings().writeDelayMilliseconds))
 

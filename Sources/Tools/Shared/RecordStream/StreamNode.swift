@@ -57,7 +57,7 @@ public struct StreamNode: StreamRecordBody {
       guard let key = item["core"], let length = item["length"]?.unsigned,
         length <= maximumSafeInteger
       else {
-        throw .member("heads", expected: "an array of objects with the fields core and length")
+        throw .member("heads", expected: "an array of objects with the fields \"core\" and \"length\"")
       }
       heads.append(Checkout(key: try StreamMembers.key(key, "heads"), length: length))
     }

@@ -63,7 +63,9 @@ public struct StreamReader: ~Copyable {
         return record
       }
       if end.records != records {
-        let text = "the end record announces \(counted(end.records, "record")), but the stream has \(records)"
+        let text =
+          "records were lost or added: the stream's final record gives a total of "
+          + "\(counted(end.records, "record")), but the stream has \(records)"
         throw ToolError(.integrity, StreamFrame.isFirst(first) ? atByte(place, text) : atLine(text))
       }
       records = 0
@@ -71,7 +73,10 @@ public struct StreamReader: ~Copyable {
       return record
     }
     guard hasEnd else {
-      let text = records > 0 ? "was cut off: its end record is missing" : "is empty: its end record is missing"
+      let text =
+        records > 0
+        ? "was cut off: the record that marks the end of the stream is missing"
+        : "is empty: even the record that marks the end of the stream is missing"
       throw ToolError(.integrity, "\(name) \(text)", hint: "check whether the previous command in the pipe failed")
     }
     return nil

@@ -8,7 +8,7 @@ extension MembersInDoubt: ToolErrorConvertible {
       hints: [
         patience,
         "docs/11-javascript.md shows how to make a JavaScript node support the operation",
-        "once those members support the operation, or are gone for good, run \(here: remedy)",
+        "once the members named above support the operation, or are permanently gone, run \(here: remedy)",
       ].compactMap(\.self))
   }
 }

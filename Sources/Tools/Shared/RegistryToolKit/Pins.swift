@@ -34,7 +34,8 @@ package struct Pins {
     } catch LogError.blockNotAvailable {
       throw ToolError(
         .temporary,
-        "the node is still fetching the registry, so it cannot tell yet which files the model versions need",
+        "the node cannot tell yet which files the model versions need, because "
+          + "it is still downloading the registry's records",
         hint: "\(here: "registry-admin status") shows what the node is waiting for")
     }
   }
@@ -58,7 +59,7 @@ package struct Pins {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
         .refused, "cannot delete these blocks, because the model version \(VersionTable.text(name, id)) needs them",
-        hint: "\(here: "hc-drive delete") deletes the version, and then its files can be removed")
+        hint: "delete the version first with \(here: "hc-drive delete"), and then remove its files")
     }
   }
 }

@@ -40,11 +40,11 @@ extension RefusedClone: ToolErrorConvertible {
     return ToolError(
       .refused, description,
       hints: [
-        "`hdb-view diff --store \(store) signed` shows the unsigned writes of "
-          + "this store, which you can repeat at another node",
-        "to keep both machines, give this machine an empty store, and let "
-          + "it join with --cluster or with an invitation",
-        "to keep only this machine: `registry-admin adopt --force --store \(store)`",
+        "`hdb-view diff --store \(store) signed` shows this store's unsigned "
+          + "writes; you can send those writes again to another node",
+        "to keep both machines as nodes, start this machine with an empty "
+          + "store, and join with --cluster or with an invitation",
+        "to keep only this machine as a node, run `registry-admin adopt --force --store \(store)`",
       ])
   }
 }

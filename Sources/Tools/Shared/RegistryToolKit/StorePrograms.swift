@@ -82,9 +82,9 @@ package final class StorePrograms: LinePrograms {
     guard let pin = program.pin, !file.path.hasSuffix(Self.mendedEnding), file.hash != pin else { return nil }
     let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
     return "the program \(file.path) \(found), but the schema requires a file with the SHA-256 "
-      + "\(Hex.encode(pin.bytes)); replace the file with the right one, or remove it and fetch the "
-      + "right one with \(ProgramRequest.command); to use a corrected program instead, install that "
-      + "program at every member as \(program.fileName)\(Self.mendedEnding)"
+      + "\(Hex.encode(pin.bytes)). Replace the file, or remove it and fetch the required file with "
+      + "\(ProgramRequest.command). If you changed the program on purpose, install it at every member as "
+      + "\(program.fileName)\(Self.mendedEnding)"
   }
 
   private func file(of program: Definition.Program) throws -> ProgramFile {

@@ -21,7 +21,7 @@ struct CopyWatch {
     lonelyCheckCount = hasPeer ? 0 : lonelyCheckCount + 1
     if lonelyCheckCount == 3 {
       isWhole = false
-      Messages.warning("no connected peer offers the base, so this copy may be stale")
+      Messages.warning("this copy of the base may be stale, because no connected peer serves the base")
     }
     guard hasPeer else { return }
     let lacking = try job.goals.filter(\.isNeeded).compactMap { goal in

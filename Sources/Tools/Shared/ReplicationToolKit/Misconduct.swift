@@ -46,11 +46,12 @@ struct Misconduct {
       var name: String { goals.first { $0.log.key == log.key }?.text ?? KeyIdentifier.encode(log.key) }
       if log.isFrozen, toldFrozen.insert(log.key).inserted {
         Messages.warning(
-          "the log \(name) is frozen: its writer signed two conflicting "
-            + "histories, and peers may have the other history")
+          "the log \(name) accepts no more data (it is frozen), because its writer signed two "
+            + "conflicting histories; peers may have a different history than this store")
       }
       if log.peers.contains(where: \.hasSentFalseHead) {
-        invalidData.warn("a peer sent invalid data for \(name): a state of the log that its writer has not signed")
+        invalidData.warn(
+          "a peer sent invalid data for \(name): the data does not carry a valid signature of the log's writer")
       }
       for case .invalidData(let reason)? in log.peers.map(\.pause) {
         invalidData.warn("a peer sent invalid data for \(name): \(reason)")

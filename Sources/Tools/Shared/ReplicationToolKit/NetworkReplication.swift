@@ -59,7 +59,7 @@ package struct NetworkReplication {
     let admitted = found.filter { allowed.isEmpty || allowed.contains($0.key) }
     if connect.isEmpty, admitted.isEmpty, !found.isEmpty {
       throw ToolError(
-        .temporary, "none of the peers that announce the logs is allowed by --allow",
+        .temporary, "peers with these logs were found in the DHT, but --allow lists none of those peers",
         hint: "`dht-node lookup KEY` lists the peers that announce a log")
     }
     if !isLive, job.dials.addresses.isEmpty {

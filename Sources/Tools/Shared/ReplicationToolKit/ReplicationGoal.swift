@@ -36,9 +36,8 @@ package struct ReplicationGoal {
   package func shortfall(_ remote: RemoteLog) throws -> String? {
     let (length, remoteLength) = (log.length, remote.length)
     if isEmptied(remote) {
-      return "a peer reports that the log was truncated to 0 blocks, which cannot be verified "
-        + "until the log's writer appends a block; until then, the "
-        + "\(counted(length, "old block stays", "old blocks stay")) in this store"
+      return "a peer reports that the log was truncated to 0 blocks, but this cannot be verified until the log has "
+        + "a new block; meanwhile, the \(counted(length, "old block stays", "old blocks stay")) in this store"
     }
     if remote.newestFork > log.fork, length > 0 {
       return
@@ -52,7 +51,7 @@ package struct ReplicationGoal {
       return "a peer has \(counted(remoteLength, "block")), but this store has \(length)"
     }
     if let least = part?.leastLength, least > length {
-      return "the base needs at least \(counted(least, "block")) of this log, but this store has only \(length)"
+      return "this store has only \(counted(length, "block")) of this log, but the base needs at least \(least)"
     }
     let ranges: [Range<UInt64>]
     switch policy {

@@ -36,8 +36,8 @@ package struct ReplicationSummary {
   package func warn() {
     for line in lines where line.goal.log.length == 0 && line.outdatedLength > 0 {
       Messages.warning(
-        "\(line.goal.text) was truncated to 0 blocks in this store, but a peer still has the old length of "
-          + "\(line.outdatedLength): peers cannot verify a truncation until the log has a new block")
+        "\(line.goal.text) was truncated to 0 blocks in this store, but a peer still has the old blocks "
+          + "(length \(line.outdatedLength)); peers accept the truncation only after the log gets a new block")
       Messages.hint("append a block and replicate again: then peers drop their old blocks")
     }
   }
@@ -101,8 +101,7 @@ extension ReplicationJob {
     guard parts.contains(where: { remote($0).isKnown }) else {
       throw ToolError(
         .negative, "no peer has the base, or is willing to share it",
-        hint: "check the base key; the nodes of a private database share it only "
-          + "with callers whose key they know, see --identity")
+        hint: "check the base key; if the database is private, use --identity with a caller key that its nodes know")
     }
     if parts.allSatisfy({ $0.log.length == 0 }) {
       throw ToolError(
@@ -113,9 +112,9 @@ extension ReplicationJob {
       throw ToolError(
         .negative, shortfall,
         hints: [
-          "everything that these peers have is now stored here; another member may have the rest, and --connect can be repeated",
-          "if the members have compacted their history, the early blocks are gone "
-            + "everywhere; the newest records can be read without them",
+          "these peers do not have the missing blocks; add another --connect to ask another member",
+          "if all members have compacted their history, the early blocks no "
+            + "longer exist; you can still read the current records",
         ])
     }
     if base.hasUnreadableLogs { throw ToolError(.incompatible, "not all logs of the base can be read") }

@@ -70,8 +70,8 @@ package final class WholeBase {
     for core in cores.all where core.isReferenced {
       guard let block = core.unreadableBlock, unreadable.insert(core.key).inserted else { continue }
       Messages.warning(
-        "block \(block) of the \(core.role.rawValue) log \(keyText(core.key)) cannot be "
-          + "read, so this copy may lack logs that the block refers to")
+        "this copy of the base may lack some logs: block \(block) of the \(core.role.rawValue) "
+          + "log \(keyText(core.key)) may refer to other logs, but cannot be read")
       Messages.hint("a newer version of hypertools may be able to read the block")
     }
     let needed = cores.neededLengths

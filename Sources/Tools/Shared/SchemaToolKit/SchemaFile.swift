@@ -31,8 +31,8 @@ package struct SchemaFile {
   package static func warnOfUnknownMembers(_ json: JSON, path: String) {
     for (name, place) in SchemaDefinition.unknownMembers(of: json) {
       Messages.warning(
-        "\(path): \(place) has the unknown property \(name); if that "
-          + "property affects the encoding, values will be wrong")
+        "\(path): \(place) has the unknown property \(name), which is ignored; "
+          + "values will be wrong if the property affects their encoding")
     }
   }
 
@@ -46,17 +46,17 @@ package struct SchemaFile {
     let dialect = Dialect(hyperschema: minor, compactEncoding: minor < 21 ? 2 : 3)
     if let release, let least = oldest ?? (hasBits ? 23 : nil), release < least {
       Messages.warning(
-        "\(path) needs hyperschema 1.\(least) or newer, so values may be wrong with --hyperschema 1.\(release)")
+        "\(path) needs hyperschema 1.\(least) or newer, but you gave --hyperschema "
+          + "1.\(release); values may be encoded or decoded wrongly")
     }
     if told == nil, let list = (lists.fields + lists.others).first {
       Messages.warning(
-        "\(path): assuming that \(list), a list of bool, is encoded as in "
-          + "hyperschema 1.22; later releases encode such lists differently")
+        "\(path): the encoding of \(list), a list of bool, depends on the release of "
+          + "hyperschema, which is unknown; assuming release 1.22")
       Messages.hint("name the release with --hyperschema, or put the generated index.js beside schema.json")
     } else if dialect.packsBoolFields, !hasBits, !hasBytes, let list = lists.others.first {
       Messages.warning(
-        "\(path): assuming that \(list) is encoded with one byte per bool, but "
-          + "this release of hyperschema may use one bit per bool")
+        "\(path): cannot tell whether \(list) is encoded with one byte or one bit per bool; assuming one byte")
       Messages.hint("put the generated index.js beside schema.json: it shows which encoding is used")
     }
     return try Schema(

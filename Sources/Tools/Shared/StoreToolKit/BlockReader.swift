@@ -66,7 +66,7 @@ public struct LogTruncated: ToolErrorConvertible {
 
   public var toolError: ToolError {
     ToolError(
-      .temporary, "\(name) was truncated while it was read: the part that was read is incomplete",
+      .temporary, "the data read from \(name) is incomplete, because the log was truncated during the read",
       hint: "try again")
   }
 }

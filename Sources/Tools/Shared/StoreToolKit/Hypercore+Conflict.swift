@@ -8,6 +8,7 @@ extension Hypercore {
   public func warnOfConflict(as name: String) {
     guard isFrozen else { return }
     Messages.warning(
-      "\(name) is frozen: its writer signed two conflicting histories, and peers may have the other history")
+      "\(name) accepts no more data (it is frozen), because its writer signed two "
+        + "conflicting histories; peers may have a different history than this store")
   }
 }

@@ -11,7 +11,8 @@ extension ArchiveError: ToolErrorConvertible {
     case .conflict:
       ToolError(
         .integrity, "\(self)",
-        hint: "the log was written from two copies of its writer's store; nothing was imported")
+        hint: "nothing was imported; the log has two histories, because two "
+          + "copies of its writer's store both appended to it")
     case .otherFork:
       ToolError(
         .refused, "\(self)",

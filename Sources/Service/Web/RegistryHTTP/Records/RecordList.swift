@@ -67,7 +67,11 @@ struct RecordList: Sendable {
         list.hasCaughtUp = true
         return .more(list.step.reading(.settled))
       }
-      if consistency != .local { throw Refusal(.notFound, "NO_SUCH_STATE", "the state \(state) is not signed") }
+      if consistency != .local {
+        throw Refusal(
+          .notFound, "NO_SUCH_STATE",
+          "the requested state of the database (\(state)) is not signed by a majority of the indexers")
+      }
     }
     let (view, state) = try list.open(service.node)
     var executor = try executor ?? start(in: view, state, at: service.node)
@@ -102,7 +106,9 @@ struct RecordList: Sendable {
   private func start(in view: DatabaseView, _ state: ViewState, at node: RegistryNode) throws -> QueryExecutor {
     guard try !node.records.hadPredecessor(of: form.collection, at: state.length) else {
       throw Refusal(
-        .gone, "STATE_GONE", "the collection was dropped after state \(state); start again without the parameter at")
+        .gone, "STATE_GONE",
+        "the collection was dropped after the requested state of the database "
+          + "(\(state)); start again without the parameter \"at\"")
     }
     let collection = try node.records.definition(at: state.length).collection(form.collection.fullName)
     let onlyCounts = if case .count = selection.kind { true } else { false }
@@ -113,7 +119,9 @@ struct RecordList: Sendable {
     } catch let error as QueryExecutor.IncompleteIndex {
       // A retry can help only while the index is still being filled.
       if try node.records.isIncomplete(for: error.range) { throw error }
-      throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index was still incomplete in the state \(state)")
+      throw Refusal(
+        .conflict, "INDEX_INCOMPLETE",
+        "cannot use the index, because it was still being built in the requested state of the database (\(state))")
     }
     switch selection.kind {
     case .records, .count, .plan: break

@@ -31,7 +31,8 @@ struct RecordRequests: Sendable {
     let json = try JSONBody.parse(request, isFlat: false)
     guard !options.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
       throw Refusal.badRequest(
-        "POST generates a new key each time; use PUT to choose the key, or to retry a write safely")
+        "POST always creates a record with a newly generated key; use PUT to "
+          + "choose the record's key, or to retry a write safely")
     }
     let change = try Change(.put, json, in: form.collection, RecordForm.stamp)
     return try Self(form: form, key: change.value, request: request, right: right, options: options).write(change)
@@ -57,7 +58,7 @@ struct RecordRequests: Sendable {
       change.kind != .delete ? try collection.bytes(change.value).count : 0, RegistryService.maximumOperationSize
     )
     guard size <= limit else {
-      throw Refusal(.tooLarge, "TOO_LARGE", "The request has \(size) bytes, more than \(limit)")
+      throw Refusal(.tooLarge, "TOO_LARGE", "The request has \(size) bytes, more than the limit of \(limit)")
     }
     let (before, ensures) = (Before(), isPut && form.isEntries)
     let method = "\(ensures ? "ensure" : change.kind.rawValue)-\(collection.name)"

@@ -57,7 +57,8 @@ struct RecordSelection: Sendable {
     guard plans.isEmpty else { return }
     let firsts = ([collection.key] + collection.indexes.map(\.key)).map(\.[0].path)
     throw FormError(
-      "the parameter only.values must be the first field of the key or of an index: \(firsts.joined(separator: ", "))")
+      "the parameter \"only.values\" must name a field with which the collection's key or "
+        + "an index begins; choose from: \(firsts.joined(separator: ", "))")
   }
 
   /// The fields that a comparison names, as JSON or one by one. A field by itself is one of `eq`.

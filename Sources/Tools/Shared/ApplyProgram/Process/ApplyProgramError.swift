@@ -59,7 +59,8 @@ extension ApplyProgramError: ToolErrorConvertible {
     case .nonsense, .notDeterministic: status = .integrity
     }
     hints.append(
-      "the work since the last commit was not stored; the next run resumes from that commit, see ab-apply(5)")
+      "the results since the last commit to the store were discarded; the "
+        + "next run resumes from that commit, see ab-apply(5)")
     return ToolError(status, description, hints: hints)
   }
 }

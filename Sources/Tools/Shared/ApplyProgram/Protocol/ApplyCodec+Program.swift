@@ -30,7 +30,7 @@ extension ApplyCodec {
             let found = items.compactMap { blocks.bytes(in: $0) }
             return found.count == items.count ? found : nil
           }))
-    default: throw .type(found: type, expected: "a hello, a batch or a block")
+    default: throw .type(found: type, expected: "a line of type \"hello\", \"batch\" or \"block\"")
     }
   }
 

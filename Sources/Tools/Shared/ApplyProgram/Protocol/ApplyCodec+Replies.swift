@@ -16,7 +16,7 @@ extension ApplyCodec {
           view: try object.optional("view", "a name") { $0.string },
           index: try object.required("index", ApplyMember.number) { $0.unsigned },
           count: try object.optional("count", ApplyMember.number) { $0.unsigned } ?? 1))
-    default: throw .type(found: type, expected: "a hello, an answer or a get")
+    default: throw .type(found: type, expected: "a line of type \"hello\", \"answer\" or \"get\"")
     }
   }
 

@@ -30,8 +30,9 @@ extension ApplyProtocolError: CustomStringConvertible {
     case .type(let found?, let expected): "expected \(expected), but got a line of type \"\(found)\""
     case .type(nil, let expected): "expected \(expected), but got a line without a type"
     case .member(let name, let expected): "the field \(name) must be \(expected)"
-    case .version(let version): "it speaks version \(version) of the protocol, not \(ApplyLimits.version)"
-    case .unasked: "it wrote a line that it was not asked for"
+    case .version(let version):
+      "the program uses version \(version) of the protocol, but hypertools uses version \(ApplyLimits.version)"
+    case .unasked: "the program wrote a line when no answer was expected"
     case .tooLong(let limit): "a line is longer than the limit of \(limit) bytes"
     case .wrongBatch(let id, let expected): "expected an answer to batch \(expected), but got an answer to batch \(id)"
     case .resultCount(let count, let expected):
@@ -40,10 +41,10 @@ extension ApplyProtocolError: CustomStringConvertible {
     case .callInClassicView:
       "the program requested an action such as add-writer (a host call), which the classic Autobase does not support"
     case .otherViews(let program, let commandLine):
-      "it declares the views \(program.joined(separator: ", ")), but the "
+      "the program declares the views \(program.joined(separator: ", ")), but the "
         + "command line names \(commandLine.joined(separator: ", "))"
     case .blockTooLarge(let size): "a block of \(size) bytes exceeds the limit of \(ApplyLimits.blockByteCount) bytes"
-    case .tooManyQuestions: "it made more than \(ApplyLimits.getCount) requests for blocks in one batch"
+    case .tooManyQuestions: "the program made more than \(ApplyLimits.getCount) requests for blocks in one batch"
     }
   }
 }

@@ -116,7 +116,7 @@ public struct ApplySession: Sendable {
       throw .member("views", expected: "an array of 1 to \(ApplyLimits.viewCount) different names")
     }
     if mode == .classic, views.count > 1 {
-      throw .member("views", expected: "a list of only one view for a classic base")
+      throw .member("views", expected: "an array with exactly one name, because a classic Autobase has only one view")
     }
     codec = ApplyCodec(values: hello.values, blocks: hello.blocks, views: views)
     if let limit = hello.limit { nodeLimit = Int(min(limit, UInt64(ApplyLimits.nodeCount))) }

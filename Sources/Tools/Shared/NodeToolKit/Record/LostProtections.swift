@@ -83,7 +83,7 @@ package struct LostProtections {
         let writers = protection.namesWriters && !isDoor ? Self.unnamedWriters(of: node, process.options) : nil
         let otherwise =
           isDoor && protection.namesWriters
-          ? "the stage that connects to peers now rejects the callers that this option admitted"
+          ? "the stage \"peers\" now rejects the callers that were listed with this option"
           : protection.consequence
         let loss = Loss(
           options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
@@ -144,7 +144,7 @@ package struct LostProtections {
     // Readers of `/health` must not see a command of `--exec`, which may hold a secret.
     let shown = wanted.filter { !$0.isCommand }
     return "restart the node as `registry-admin run --store \(store) \(shown.text)`"
-      + (shown == wanted ? "" : " plus its command options, such as --exec")
+      + (shown == wanted ? "" : ", and add the node's options that run commands, such as --exec")
   }
 }
 

@@ -21,12 +21,13 @@ extension NodeRecord {
       guard let protection = Protection(rawValue: name) else {
         let lost = last[name].filter { $0.isOwnAddress && !present.options.contains($0) }
         return lost.options.isEmpty
-          ? nil : "the last run had \(lost.text), but this run does not: other nodes may not find this node"
+          ? nil : "the node last ran with \(lost.text), but now does not, so other nodes may not find it"
       }
       guard expected.has(name), protection.isMissing(in: present) else { return nil }
       let consequence =
         protection.namesWriters && !namesWriters
-        ? "unless the database has grants, every user of this machine may now write" : protection.consequence
+        ? "every user of this machine may now write, unless grants in the database restrict writing"
+        : protection.consequence
       return "the last run had \(last[name].text), but this run does not: \(consequence)"
     }
   }
@@ -39,7 +40,7 @@ extension NodeRecord {
     }
     let present = given.absolute
     guard saved?.names.contains(where: { saved?[$0] != present[$0] }) == true else { return nil }
-    return "this run ignores the store's saved options: `registry-admin options --store "
-      + "\(SafeText.word(directory))` shows them, and --saved uses them"
+    return "this run ignores the options saved in the store; pass --saved to use them, or list them "
+      + "with `registry-admin options --store \(SafeText.word(directory))`"
   }
 }

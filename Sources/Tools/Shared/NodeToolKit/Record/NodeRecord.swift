@@ -169,7 +169,7 @@ package struct NodeRecord: Sendable {
 
   private static let protectionsComment = "The protections that the node has had."
   static let damageRemedy =
-    "correct that file, or delete it and check that the node runs with all the options that it should have"
+    "correct that file or delete it; if you delete it, check by hand that the node has all the options that it needs"
 
   /// The protections that the node has had, and that nobody has dropped on purpose.
   package func protections() throws(ToolError) -> OptionList {

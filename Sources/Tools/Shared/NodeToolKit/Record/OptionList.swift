@@ -179,8 +179,8 @@ package struct OptionList: Equatable {
       guard name.hasPrefix("-"), let value else {
         throw ToolError(
           .usage, "\(path):\(number): this line is not a valid option",
-          hint: "write one option per line, such as --listen 9001, with no "
-            + "comment after it; quote a value as a JSON string")
+          hint: "write one option per line, such as --listen 9001, with no comment after "
+            + "it; if you quote a value, write it as a JSON string")
       }
       let hasValue = line.endIndex != name.endIndex
       let isRelativeFile = Self.ofFiles.contains(String(name)) && hasValue && !value.hasPrefix("/") && value != "-"

@@ -36,10 +36,11 @@ extension JSONObject {
     self.init()
     guard flags.contains(.extra) else { return }
     guard let object = (try? JSON(parsingExactly: reader.buffer()))?.object, !object.isEmpty else {
-      throw .invalid("The extra fields are not a JSON object")
+      throw .invalid("The frame's non-standard fields are not encoded as a non-empty JSON object")
     }
     for name in object.keys where name == "type" || type.memberNames.contains(name) {
-      throw .invalid("The extra fields contain \(name), which is a standard field of this record type")
+      throw .invalid(
+        "The frame lists \"\(name)\" among its non-standard fields, but that name is reserved for a standard field")
     }
     self = object
   }
