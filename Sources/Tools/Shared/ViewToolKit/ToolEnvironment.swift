@@ -38,8 +38,8 @@ package struct ToolEnvironment: ReaderEnvironment {
     case .failover(let reason): Messages.warning(reason.toolError.message)
     case .logsOfIndexersMissing:
       Messages.warning(
-        "the answer may be stale: the nodes lack the logs of most indexers, "
-          + "so a change of the indexers could go unnoticed")
+        "the answer may be stale: cannot check whether the indexers have "
+          + "changed, because the nodes lack the logs of most indexers")
     case .twoClusters(let other):
       Messages.warning(
         "two separate clusters claim to be this database: one of them was restored "
@@ -50,7 +50,7 @@ package struct ToolEnvironment: ReaderEnvironment {
       )
     case .unproven(let node):
       Messages.warning(
-        "cannot verify that these nodes belong to the registry, because they run other software or another release")
+        "cannot verify that these nodes belong to the registry, because they do not run this release of hypertools")
       Messages.hint("to trust one of these nodes, give its address with its key: \(node)")
     case .connected(let peer): note("connected to \(peer)")
     case .opened(let length): note("the view has \(counted(length, "block"))")
@@ -75,7 +75,8 @@ package struct ToolEnvironment: ReaderEnvironment {
     var reader = try RecordReader(path: path, framing: .whole, isReplaceable: true)
     guard let state = try? SeenState(decoding: reader.next() ?? []) else {
       throw ToolError(
-        .integrity, "\(path) is damaged", hint: "remove the file; it only records the state that was read last")
+        .integrity, "\(path) is damaged",
+        hint: "remove the file; it holds no data, only a note of the signed state that was last read on this machine")
     }
     return state
   }
@@ -85,7 +86,8 @@ package struct ToolEnvironment: ReaderEnvironment {
     guard let folder = Self.folder, let path = Self.path(key) else {
       if state.core != nil {
         Messages.warning(
-          "without HOME or XDG_STATE_HOME, the next read cannot detect that a node answers with an older state")
+          "cannot save which state of the database was read, because neither HOME nor XDG_STATE_HOME is "
+            + "set; the next read will not notice if a node answers with an older state")
       }
       return
     }

@@ -27,7 +27,10 @@ struct ApplyOptions: ParsableArguments {
 
   @Flag(
     name: .customLong("check-deterministic"),
-    help: "Run the apply program twice, with different batches; exit with status 4 if the results differ.")
+    help: """
+      Run the apply program twice, with the log entries split into different \
+      batches; exit with status 4 if the results differ.
+      """)
   var checkDeterministic = false
 
   func validate() throws {

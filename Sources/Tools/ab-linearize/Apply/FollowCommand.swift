@@ -17,8 +17,8 @@ struct FollowCommand: ParsableCommand {
   @Option(
     name: .customLong("namespace"),
     help: ArgumentHelp(
-      "The namespace of the store that holds the base; \"\" is the root namespace. By default, the "
-        + "namespace \"base\" is used, or the node's database if that namespace holds no base.",
+      "The store's namespace that holds the base; \"\" is the root namespace. The default is \"base\". If "
+        + "\"base\" holds no base, the default is the namespace of the node's database.",
       valueName: "name"))
   var namespace: String?
 
@@ -62,7 +62,7 @@ struct FollowCommand: ParsableCommand {
     let stage = OrderStage(command: self)
     if try stage.isMeant() { return try stage.run() }
     if voting.changesWriteDelay {
-      Messages.warning("--write-delay has no effect here: it applies only when follow runs as a stage of a node")
+      Messages.warning("--write-delay is ignored: it applies only when this command runs on the database of a node")
     }
     let namespace = namespace ?? Self.standardNamespace
     let termination = once ? -1 : try Signals.catchTermination()

@@ -33,7 +33,8 @@ final class FollowReport {
       } else {
         Messages.note(
           rights[0]
-            ? "this writer may now append" + (rights[1] ? ", and is an indexer" : "") : "this writer may not append")
+            ? "this writer is now allowed to append" + (rights[1] ? ", and is an indexer" : "")
+            : "this writer is not allowed to append")
       }
       self.rights = rights
     }

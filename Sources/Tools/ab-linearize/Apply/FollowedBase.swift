@@ -107,7 +107,7 @@ final class FollowedBase {
       let name = String(decoding: text, as: UTF8.self)
       guard viewNames.containsExactly(name) else {
         throw ToolError(
-          .refused, "the base has a view named \(name), but this command is not set up to build that view",
+          .refused, "the base has a view named \(name), which is not among the views that this command would build",
           hint:
             "all members of a base must build the same views: name the program with --apply, or the view with --view")
       }
@@ -124,7 +124,9 @@ final class FollowedBase {
       return try program?.perform(base, body) ?? body()
     } catch is ApplyPending {
       throw ToolError(
-        .temporary, "the order of log entries kept changing while the apply program ran",
+        .temporary,
+        "could not update the views: the order of the log entries kept "
+          + "changing before the apply program could finish",
         hint: "use a faster apply program, which can keep up with the writers")
     }
   }

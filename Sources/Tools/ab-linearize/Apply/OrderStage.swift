@@ -57,8 +57,8 @@ struct OrderStage {
     guard views == [RegistryView.name] || program == nil && views.isEmpty else {
       throw ToolError(
         .refused,
-        "the database of a node must have exactly one view, named \(RegistryView.name), "
-          + "but these were requested: \(views.joined(separator: ", "))",
+        "the database of a node must have exactly one view, named \(RegistryView.name); "
+          + "the requested views are: \(views.joined(separator: ", "))",
         hint: "leave out --apply and --view, or use `hdb-view apply --answer` as the apply program")
     }
     return program.map { ProgramApplication($0) }
@@ -85,7 +85,8 @@ struct OrderStage {
 
   private static func perform(_ step: () throws -> Void, _ base: Autobase, _ program: ProgramApplication) throws {
     do { try program.perform(base, step) } catch is ApplyPending {
-      throw RegistryFailure.busy("the order of log entries kept changing while the apply program ran")
+      throw RegistryFailure.busy(
+        "could not update the view: the order of the log entries kept changing before the apply program could finish")
     } catch let error as ApplyProgramError {
       // Only a new start brings the program back. No transaction is open while it is asked.
       Messages.report(error.toolError)

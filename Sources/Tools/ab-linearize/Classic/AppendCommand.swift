@@ -8,7 +8,7 @@ import ToolKit
 
 struct AppendCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "append", abstract: "Append values to an input log, linked to the newest log entries of all inputs.")
+    commandName: "append", abstract: "Append values to an input log, with links to the newest log entry of each input.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: OutputOptions
@@ -21,8 +21,8 @@ struct AppendCommand: ParsableCommand {
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "Link the new values to these log entries (LOG:LENGTH[,LOG:LENGTH…]) "
-        + "instead of the newest ones; '' means no links.",
+      "Link the new values to these log entries instead of the newest ones. "
+        + "Write LOG:LENGTH[,LOG:LENGTH…], or '' for no links.",
       valueName: "clock"))
   var clock: ClockArgument?
 
@@ -111,8 +111,8 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "--clock refers to log entry \(entry.seq + 1) of the log \(name), whose length is only "
-          + "\(length); the new values will not appear in views until that log entry exists"
+        "the new values will not appear in views until log entry \(entry.seq + 1) of the log \(name) "
+          + "exists: --clock refers to that log entry, but the log's length is only \(length)"
       )
     }
   }

@@ -99,7 +99,7 @@ struct InputReader {
       guard entry.length < length else { continue }
       Messages.warning(
         "could read only \(entry.length) of the \(length) log entries of "
-          + "\(logs.text(entry.key)), because some of the remaining log entries are missing"
+          + "\(logs.text(entry.key)), because a missing log entry blocks the rest"
       )
     }
   }

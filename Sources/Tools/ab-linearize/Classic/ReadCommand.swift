@@ -11,7 +11,7 @@ struct ReadCommand: ParsableCommand {
 
   @Flag(
     name: [.customLong("live"), .customLong("follow")],
-    help: "Keep printing values as they are appended, also from logs that join later.")
+    help: "Keep printing values as they are appended, including those of logs that become inputs later.")
   var live = false
 
   @Flag(name: .customLong("tail"), help: "Skip the existing log entries, and begin at the end of each input log.")

@@ -16,8 +16,8 @@ struct ViewCommand: ParsableCommand {
   @Option(
     name: .customLong("output"),
     help: ArgumentHelp(
-      "Start from the view stored in this log, instead of computing the whole view. If the "
-        + "option is repeated, the stored view that best matches the inputs is used.", valueName: "log"))
+      "Start from the view that is stored in this log, instead of computing the whole view. If you "
+        + "name several logs, the one whose view best matches the inputs is used.", valueName: "log"))
   var output: [LogReference] = []
 
   @Option(

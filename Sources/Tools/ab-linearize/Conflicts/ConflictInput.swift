@@ -71,8 +71,8 @@ struct ConflictInput {
     let silentCount = nodes.count { $0.presence == .silent && indexers.contains($0.key) }
     guard silentCount > 0, 2 * silentCount >= indexers.count else { return }
     Messages.warning(
-      "this node is cut off from the majority of the indexers, so the printed "
-        + "requests may overwrite newer writes at other nodes")
+      "sending the printed requests may overwrite newer writes that this node has not "
+        + "seen, because it is cut off from the majority of the indexers")
     Messages.hint("wait until this node reaches a majority again, then print the requests anew and send them")
   }
 
@@ -84,7 +84,7 @@ struct ConflictInput {
         "the list may lack conflicts between the positions \(gap.lowerBound) and \(gap.upperBound): "
           + (gap.lowerBound < stored?.compactedLength ?? 0
             ? "that history was compacted"
-            : "those writes, or writes that were concurrent with them, are not stored here"))
+            : "the writes in that range, or writes concurrent with them, are not stored here"))
     }
     if !gaps.ranges.isEmpty {
       Messages.hint(
@@ -98,8 +98,8 @@ struct ConflictInput {
         try stored?.unorderedWrites(after: state) ?? skipped.filter { $0.length > state.lengths[$0.key] ?? 0 }
       guard let first = unordered.first else { return }
       Messages.warning(
-        "the list does not cover \(counted(unordered.count, "log entry", "log entries")) from removed "
-          + "nodes, which never became part of the signed order (first: \(names(first)))")
+        "did not check \(counted(unordered.count, "log entry", "log entries")) for conflicts (first: "
+          + "\(names(first))): the signed order never included these writes of removed nodes")
       return Messages.hint("\(here: "ab-linearize order --text") shows those log entries")
     }
     if since.viewLength > state.viewLength, gaps.ranges.isEmpty {

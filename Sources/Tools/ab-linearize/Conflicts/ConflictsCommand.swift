@@ -9,7 +9,8 @@ import ToolKit
 
 struct ConflictsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "conflicts", abstract: "List stored writes that were later refused, or lost to a concurrent write.")
+    commandName: "conflicts",
+    abstract: "List stored writes that were later refused, or that lost to a concurrent write.")
 
   @OptionGroup var sources: LogSources
   @OptionGroup var options: OutputOptions
@@ -20,7 +21,8 @@ struct ConflictsCommand: ParsableCommand {
   @Option(
     name: .customLong("since"),
     help: ArgumentHelp(
-      "List only conflicts after this position. A length of the view is also accepted.", valueName: "position"))
+      "List only conflicts after this position. You can also give the position as a length of the view, in blocks.",
+      valueName: "position"))
   var since: ConflictPosition?
 
   @Flag(name: .customLong("open"), help: "List only conflicts that nobody has repaired or dismissed.")

@@ -10,8 +10,8 @@ enum RepairReport {
   /// How many conflicts are named for each reason. A large merge would otherwise bury the other reasons.
   private static let namedCount = 20
   private static let doubt =
-    "a later write looks like a repair made with hypertools 0.5.0; if you sent "
-    + "repairs with that release, dismiss this conflict instead"
+    "a later write suggests that this conflict was already repaired with hypertools "
+    + "0.5.0; if so, dismiss the conflict instead of sending the repair"
 
   static func write(_ repairs: inout RepairRequests, to output: Output) throws {
     var left = Remarks()
@@ -33,8 +33,8 @@ enum RepairReport {
     left.warn(that: "needs a manual repair")
     guard !left.reasons.isEmpty else { return }
     Messages.hint(
-      "\(here: "ab-linearize conflicts --open") shows the values in these conflicts; after a manual repair, "
-        + "close the conflict: print a request with --dismissals --id ID, and send that request with rpc-call"
+      "\(here: "ab-linearize conflicts --open") shows the values in these conflicts. After you repair a "
+        + "conflict by hand, close it: --dismissals --id ID prints the request to send with rpc-call"
     )
   }
 

@@ -54,8 +54,8 @@ struct Causality {
       ? (.smallerKey, apart + "so the nodes' keys break the tie, and the key of \(names(earlier.key)) is smaller")
       : (
         .laterBranch,
-        apart + "but this write must follow a log entry of a third node, and that log entry "
-          + "comes after \(first) because the third node's key is larger"
+        apart + "but this write depends on a third node's log entry, which comes "
+          + "after \(first) because that node's key is larger"
       )
   }
 }

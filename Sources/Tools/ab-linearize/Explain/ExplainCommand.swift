@@ -8,7 +8,7 @@ import ToolKit
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "Explain which write to a record has won, or the place of a log entry.")
+    commandName: "explain", abstract: "Explain which write to a record won, or why a log entry has its place.")
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions

@@ -23,15 +23,17 @@ struct ExplanationText {
         "it is followed by "
           + "\(counted(item.batch - 1, "more log entry", "more log entries")) of the same atomic batch")
     }
-    let kind = item.isVote ? "an indexer, so it is a vote" : "a writer, not an indexer"
-    if isKnown { table.add("written by", kind + (item.isMerge ? "; it also merges branches that indexers wrote" : "")) }
+    let kind = item.isVote ? "an indexer, so this log entry is a vote" : "a writer, not an indexer"
+    if isKnown {
+      table.add("written by", kind + (item.isMerge ? "; it also merges concurrent log entries of indexers" : ""))
+    }
     for (i, reference) in item.references.enumerated() {
       table.add(i == 0 ? "refers to" : "", describe(reference))
     }
     if let before = item.before { table.add("comes after", "\(names(before.node)): " + after(before, item.node)) }
     if let next = item.after { table.add("comes before", "\(names(next.node)): " + before(next, item.node)) }
     if !isKnown {
-      table.add("votes", "not known: these logs do not name the indexers")
+      table.add("votes", "not known: these logs do not say who the indexers are")
     } else if let decision = item.decision {
       describe(decision, item, &table)
     } else {
@@ -53,7 +55,7 @@ struct ExplanationText {
     case .dependency: "this log entry refers to it"
     case .smallerKey: "neither depends on the other, and the key of \(names(neighbour.node.key)) is smaller (tie-break)"
     case .earlierGroup: "it became final before this log entry"
-    case .optimistic: "this log entry is optimistic, so it comes as late as possible"
+    case .optimistic: "this log entry is optimistic (allowed from non-members), so it comes as late as possible"
     }
   }
 
@@ -62,7 +64,7 @@ struct ExplanationText {
     case .dependency: "it refers to this log entry"
     case .smallerKey: "neither depends on the other, and the key of \(names(node.key)) is smaller (tie-break)"
     case .earlierGroup: "it was not yet final when this log entry became final"
-    case .optimistic: "it is optimistic, so it comes as late as possible"
+    case .optimistic: "it is optimistic (allowed from non-members), so it comes as late as possible"
     }
   }
 
@@ -75,7 +77,7 @@ struct ExplanationText {
       table.add("final", "together with \(decided), which has seen this log entry")
     }
     if let merge = decision.merge {
-      table.add("through", "\(names(merge.node)), a final log entry that merges the branches")
+      table.add("through", "\(names(merge.node)), a final log entry that merges the concurrent log entries")
       describe(merge, &table)
     } else {
       decision.nodes.forEach { describe($0, &table) }
@@ -92,7 +94,9 @@ struct ExplanationText {
   private func describe(_ poll: Poll, _ table: inout Table) {
     table.add("votes", "\(poll.votes.count) of \(poll.voters.count) for \(names(poll.node)), \(poll.majority) needed")
     for voter in poll.voters { table.add("", "\(names(voter.key)) " + describe(voter, poll)) }
-    let more = poll.isNewerEverywhere ? "; all indexers have written something newer" : ""
+    let more =
+      poll.isNewerEverywhere
+      ? "; every indexer has seen either such a majority, or \(names(poll.node)) without a competing log entry" : ""
     table.add(
       "quorum",
       "\(counted(poll.quorum.count, "indexer has", "indexers have")) seen a "
@@ -103,7 +107,7 @@ struct ExplanationText {
     let knowledge =
       switch voter.knowledge {
       case .none: ""
-      case .newer: "; wrote something newer"
+      case .newer: "; has seen \(names(poll.node)) without a competing log entry"
       case .quorum: "; has seen a majority of the votes"
       }
     return Self.describe(voter.answer, poll, names) + knowledge
@@ -114,9 +118,9 @@ struct ExplanationText {
     case .vote(let node): "votes with \(names(node))"
     case .unseen: "has not voted: none of its log entries has seen \(names(poll.node))"
     case .competes(let node):
-      "does not vote: its log entry \(names(node)) has not seen \(names(poll.node)), and competes with it"
+      "does not vote: its log entry \(names(node)) has not seen \(names(poll.node)), so the two compete"
     case .ambiguous(let node, let competitor):
-      "does not vote: its log entry \(names(node)) has also seen the competing \(names(competitor))"
+      "does not vote: its log entry \(names(node)) has also seen \(names(competitor)), a competing log entry"
     }
   }
 
@@ -124,8 +128,8 @@ struct ExplanationText {
     switch wait {
     case .link(let keys): "an indexer (\(names(keys))) to write a log entry that has seen this one"
     case .merge(let tails, let keys):
-      "an indexer (\(names(keys))) to write a log entry that merges the branches of "
-        + "\(names(tails)), and then for votes on that log entry"
+      "an indexer (\(names(keys))) to write a log entry that merges the concurrent "
+        + "log entries \(names(tails)); the merge then needs votes"
     case .votes(let node, let keys, let needed):
       "\(counted(needed, "more vote")) for \(names(node)), from: \(names(keys))"
     case .quorum(let node, let keys, let needed):

@@ -26,8 +26,7 @@ struct RecordOptions: ParsableArguments {
     guard case .history(let history, _, let labels) = order, let definition = try labels.definition() else {
       throw ToolError(
         .usage,
-        "--record works only on the logs of a database, and cannot be used "
-          + "with the causal order of a classic Autobase")
+        "--record works only on the logs of a database, not in the causal order of a classic Autobase")
     }
     let record = try NamedRecord(words, collection: collection, in: definition)
     return try RecordWrites(record, history, labels, limit: limit ?? 10)

@@ -56,11 +56,12 @@ struct RecordWrites {
   }
 
   static let lateStart =
-    "the oldest log entries are not stored here, as happens after a late join, a "
-    + "compaction or a long absence; try `hdb-view history` or another node"
+    "this store lacks the oldest log entries, for example because its node joined late, was down "
+    + "for long, or compacted its history; try `hdb-view history` or another node"
   static let onlyRefs = "it set the model's branches or tags, which are not part of this record"
   private static let unchanged = "it left the record as it was"
-  private static let unlogged = "a write that a node refuses immediately is never logged, so it cannot appear here"
+  private static let unlogged =
+    "if a node refused a write immediately, that write is in no log, and so cannot appear here"
 
   /// Takes the writes of an atomic batch that may concern the record. The view shows only what they have done together,
   /// but a node begins a new batch before it takes a write that depends on the record.

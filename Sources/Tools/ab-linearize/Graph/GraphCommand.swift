@@ -34,15 +34,15 @@ struct GraphCommand: ParsableCommand {
     name: .customLong("limit"),
     help: ArgumentHelp(
       "Show at most this many log entries (default: 200; all for ndjson). With "
-        + "--fold, this limits the lines instead (default: 40).",
+        + "--fold, show at most this many lines (default: 40).",
       valueName: "n"))
   var limit: Int?
 
   @Flag(
     name: .customLong("fold"),
     help: """
-      Show an overview: only merges of long branches, each writer's first log entry, and \
-      the last final log entry. Other log entries are only counted.
+      Show an overview. It draws only each writer's first log entry, the last final log entry, and the \
+      log entries that merge long branches of the graph. The others are only counted.
       """)
   var fold = false
 

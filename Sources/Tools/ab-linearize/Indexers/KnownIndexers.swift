@@ -43,14 +43,14 @@ enum KnownIndexers {
     let found = try search.find()
     if !found.isUnknown, found.epochs.last.map({ Set($0.indexers) }) == Set(epochs[0].indexers) { return found }
     Messages.warning(
-      "the indexers of this base have changed over time, which --indexer cannot express, so "
-        + "the order and the final places may differ from those at the members")
+      "the order and its final places may differ from what the members see: the indexers of "
+        + "this base have changed over time, but --indexer gives one fixed set")
     Messages.hint(
       found.isUnknown
-        ? "to get the members' order, include the system log among the logs, "
-          + "or use --base with a store that holds the base"
-        : "the indexers recorded in these logs differ from those given with "
-          + "--indexer; leave out --indexer to get the members' order")
+        ? "to get the order that the members see, include the system log among the "
+          + "logs, or use --base with a store that holds the base"
+        : "the indexers recorded in these logs differ from those given with --indexer; "
+          + "leave out --indexer to get the order that the members see")
     return self
   }
 

@@ -54,7 +54,9 @@ final class CopiedBase {
       guard let log = try open(key) else {
         guard key != self.key else {
           throw ToolError(
-            .negative, "the store lacks the log of the writer that created the base \(KeyIdentifier.encode(key))",
+            .negative,
+            "the store lacks a log of the base \(KeyIdentifier.encode(key)): "
+              + "the log of the writer that created the base",
             hint:
               "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") fetches it from a peer"
           )

@@ -58,7 +58,9 @@ struct OplogEncryption {
   func cipher(_ key: Fixed32, _ manifest: Manifest?) throws -> (any BlockEncryption)? {
     guard hasBaseKey || (manifest?.version ?? 1) < 2 else {
       throw ToolError(
-        .usage, "decrypting the log \(KeyIdentifier.encode(key)) also requires the public key of its base",
+        .usage,
+        "cannot decrypt the log \(KeyIdentifier.encode(key)) with only the "
+          + "encryption key: the public key of its base is also required",
         hint: "pass the base key with --base KEY")
     }
     return base.oplog(key, manifest)

@@ -19,8 +19,8 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "With --input or piped logs: treat this log as an indexer, whose log "
-        + "entries are votes; repeat it for each indexer, in order.", valueName: "log"
+      "Treat the writer of this log as an indexer, so that its log entries count as votes. Repeat "
+        + "the option for each indexer, in order. Requires --input or piped logs.", valueName: "log"
     ))
   var indexer: [LogReference] = []
 
@@ -32,7 +32,8 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "In the causal order: stop at these log entries (LOG:LENGTH[,LOG:LENGTH…]) instead of the newest ones.",
+      "In the causal order: end the order at these log entries instead of "
+        + "the newest ones. Write LOG:LENGTH[,LOG:LENGTH…].",
       valueName: "clock"))
   var clock: ClockArgument?
 

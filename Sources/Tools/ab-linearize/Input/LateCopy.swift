@@ -108,14 +108,14 @@ struct LateCopy {
   func warnOfStart() {
     guard order.systemLength > 0 else { return }
     Messages.warning(
-      "this copy of the base lacks "
-        + "\(copied.hasGaps ? "older writes" : "older blocks of the system log"), so the order "
-        + "omits the oldest log entries; places are counted from the point where the system log had the length "
-        + "\(order.systemLength)")
+      "the order omits the oldest log entries, because this copy of the base lacks "
+        + "\(copied.hasGaps ? "older writes" : "older blocks of the system log"); place numbers count only the "
+        + "log entries that were ordered after the system log reached the length \(order.systemLength)")
     Messages.hint(fetching)
     if !copied.hasGaps {
       Messages.hint(
-        "pass --indexer KEY to see all log entries, though their order may then differ from the order at the members")
+        "to see all log entries, name each indexer with --indexer KEY; the order "
+          + "may then differ from the order that the members see")
     }
   }
 
@@ -123,13 +123,14 @@ struct LateCopy {
   func warnOfDoubts() throws {
     if !copied.systemKeys.all.contains(systemKey) {
       Messages.warning(
-        "the order may differ from the order at the members: it is based on the system log "
-          + "\(KeyIdentifier.encode(systemKey)), to which no log entry in this store refers")
+        "the order may differ from the order that the members see: it was computed from the system log "
+          + "\(KeyIdentifier.encode(systemKey)), and no log entry in this store confirms that the members use that "
+          + "log")
     }
     for key in try order.unplacedWriters() {
       Messages.warning(
-        "the writer \(logs.text(key)) is left out of the order, because its "
-          + "record is missing from this copy of the system log")
+        "the writer \(logs.text(key)) is left out of the order, because this copy "
+          + "of the system log lacks the data about that writer")
     }
   }
 

@@ -14,8 +14,8 @@ extension Autobase {
 func warnOfLateStart(at systemLength: UInt64) {
   guard systemLength > 0 else { return }
   Messages.warning(
-    "this store lacks the oldest writes, so the order omits them; places are counted from "
-      + "the point where the system log had the length \(systemLength)")
+    "the order omits the oldest writes, because this store lacks them; place numbers count only the log "
+      + "entries that were ordered after the system log reached the length \(systemLength)")
 }
 
 extension OrderHistory {
@@ -40,8 +40,8 @@ extension OrderHistory {
     guard let missing = gap.missing else {
       return ToolError(
         .negative,
-        "cannot place \(names(node)) in the order, because reading its "
-          + "writer's log stops at log entry \(gap.node.length)",
+        "cannot place \(names(node)) in the order, because its writer's log "
+          + "is unusable from log entry \(gap.node.length) on",
         hint: "that log entry is part of an incomplete atomic batch, or is not valid in this base")
     }
     return ToolError(
