@@ -41,6 +41,7 @@ struct PeerAnswer: Sendable {
   /// What it says instead, for people.
   func hint(_ key: Fixed32) -> String? {
     guard let status, status.viewKey != key else { return nil }
-    return "\(peer) reports a different view key for its registry: \(KeyIdentifier.encode(status.viewKey))"
+    return "\(peer) may serve another registry: it reports a different key for the "
+      + "registry's view, \(KeyIdentifier.encode(status.viewKey))"
   }
 }

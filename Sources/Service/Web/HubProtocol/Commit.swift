@@ -62,7 +62,7 @@ package struct Commit {
     let text = exchange(&line, with: [])
     guard text.contains(where: { $0 > 32 }) else { return }
     guard let json = try? JSON(parsing: text), let key = json["key"]?.string, let value = json["value"] else {
-      throw HubError.bad("each line of a commit request must be a JSON object with the fields key and value")
+      throw HubError.bad("each line of a commit request must be a JSON object with the fields \"key\" and \"value\"")
     }
     guard hasHeader != (key == "header") else {
       throw HubError.bad("a commit request must have exactly one header, in its first line")
@@ -82,13 +82,15 @@ package struct Commit {
     case "lfsFile": changes.append((path, .put(try Fixed32(sha256: value["oid"]?.string))))
     case "deletedFile": changes.append((path, .deleteFile))
     case "deletedFolder": changes.append((path, .deleteFolder))
-    default: throw HubError.bad("the commit request has a line with the unsupported key \(key.prefix(40))")
+    default:
+      throw HubError.bad(
+        "a line of the commit request has an unsupported value in the field \"key\": \(key.prefix(40))")
     }
   }
 
   private static let tooMany =
-    "too many files: the paths and hashes of a version are limited to 1 MiB, about 12,000 files; pack small "
-    + "files into Parquet files or archives. Earlier commits of this upload remain on the branch"
+    "too many files: a version can have about 12,000 files (1 MiB of paths and hashes); pack small files into "
+    + "Parquet files or archives. The commits that this upload has already made remain on the branch"
 
   private mutating func read(header: JSON) throws(HubError) {
     hasHeader = true

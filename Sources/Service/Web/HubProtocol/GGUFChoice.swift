@@ -35,11 +35,13 @@ package struct GGUFChoice {
       let others = models.prefix(8).map(\.path).joined(separator: ", ")
       throw HubError(
         404,
-        "the model has no GGUF file" + (models.isEmpty ? "" : " with the word \(choice) in its path; it has \(others)"))
+        "the model has no GGUF file"
+          + (models.isEmpty ? "" : " whose path contains the word \(choice); the model has \(others)"))
     }
     guard takesParts || !found.isPart else {
       throw .bad(
-        "\(found.path) is one of several parts, which Ollama cannot pull; `llama-gguf-split --merge` joins them")
+        "\(found.path) is one part of a split GGUF file, and Ollama cannot pull split "
+          + "files; join the parts with `llama-gguf-split --merge`")
     }
     let (near, taken) = (projectors.filter { $0.folder == found.folder }, Set(ranks[..<2].joined().map(\.folder)))
     let candidates =

@@ -12,7 +12,9 @@ extension HubError {
     if status == 401 {
       return switch token {
       case .lapsed(let reason): reason
-      case .staleAddress: "this presigned URL has expired, or was issued by another node or before a restart; try again"
+      case .staleAddress:
+        "this presigned URL has expired, or is invalid because another node "
+          + "issued it or this node has restarted; try again"
       case .unknown:
         "this server does not know the token, which may be mistyped or revoked" + Self.cacheRemark(for: route)
       case .missing: "this server requires a token; set HF_TOKEN for the client" + Self.cacheRemark(for: route)

@@ -30,8 +30,8 @@ package struct HubError: Error, Equatable {
     let hint =
       id.contains("/")
       ? ""
-      : "; if the \(noun) was uploaded without an owner, try OWNER/\(id), where OWNER is "
-        + "the first word in the name of the token used for the upload"
+      : "; a \(noun) that was uploaded without an owner is named OWNER/\(id), where "
+        + "OWNER is the first word of the uploading token's name"
     return Self(404, "the registry has no \(noun) \(id)\(hint)", code: "RepoNotFound")
   }
 

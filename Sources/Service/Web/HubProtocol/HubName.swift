@@ -53,8 +53,8 @@ package enum HubName {
   package static func check(new name: String) throws(HubError) {
     guard !isValid(name) || owner(of: name).map(takenOwners.contains) != false else { return }
     throw .bad(
-      "the name of a \(noun(for: name)) must be OWNER/NAME, each part with 1 to 96 characters: letters "
-        + "and digits, with a single - _ or . between them; these owners are reserved: "
+      "the name of a \(noun(for: name)) must be OWNER/NAME. Each part must have 1 to 96 characters: letters "
+        + "and digits, optionally separated by a single '-', '_' or '.'. These owners are reserved: "
         + takenOwners.sorted().joined(separator: ", "))
   }
 
@@ -62,7 +62,9 @@ package enum HubName {
   package static func name(of id: String, type: String?) throws(HubError) -> String {
     guard [nil, "model", "dataset"].contains(type) else { throw .bad("this server supports only models and data sets") }
     guard !isDataSet(id) else {
-      throw .bad("\(id) is not a valid id; for this data set, use the id \(self.id(of: id)) with the type dataset")
+      throw .bad(
+        "\(id) is not a valid id; to refer to this data set, use the id "
+          + "\(self.id(of: id)) and the repository type \"dataset\"")
     }
     return name(of: id, isDataSet: type == "dataset")
   }

@@ -46,7 +46,7 @@ package struct Shard {
     func hash(_ record: [UInt8]) -> Fixed32 { Fixed32((0..<32).map { record[$0 ^ 7] }) ?? Fixed32() }
     let first = try record()
     guard first.starts(with: "HFRepoMetaData".utf8), number(first, 32) == 2 else {
-      throw .bad("the body is not a Xet shard of version 2")
+      throw .bad("the upload's list of files is invalid: the request body is not a Xet shard of version 2")
     }
     while case let head = try record(), head[..<32].contains(where: { $0 != 0xff }) {
       let (flags, count) = (number(head, 32), number(head, 36))
@@ -54,7 +54,9 @@ package struct Shard {
       for _ in 0..<count {
         let range = try record()
         let (start, end) = (Int(number(range, 40)), Int(number(range, 44)))
-        guard start < end else { throw .bad("the Xet shard contains an empty range of chunks") }
+        guard start < end else {
+          throw .bad("the upload's list of files (its Xet shard) is invalid: it contains an empty range of chunks")
+        }
         file.pieces.append(Piece(xorb: hash(range), byteCount: number(range, 36), chunks: start..<end))
       }
       if flags & 1 << 31 != 0 { for _ in 0..<count { _ = try record() } }

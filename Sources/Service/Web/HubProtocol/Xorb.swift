@@ -49,7 +49,7 @@ package struct Xorb: Sendable {
   }
 
   package func checkEnd() throws(HubError) {
-    guard position == next else { throw .bad("the Xet upload is truncated: its xorb ends in the middle of a chunk") }
+    guard position == next else { throw .bad("the Xet upload is truncated: its data ends in the middle of a chunk") }
   }
 }
 
@@ -69,7 +69,10 @@ package final class ChunkDecoder {
     var (bytes, written, read) = ([UInt8](repeating: 0, count: size), size, stored.count)
     LZ4F_resetDecompressionContext(context)
     guard LZ4F_decompress(context, &bytes, &written, stored, &read, nil) == 0, written == size, read == stored.count
-    else { throw .bad("a chunk of the Xet upload is not a single LZ4 frame of the declared size") }
+    else {
+      throw .bad(
+        "cannot decompress a chunk of the Xet upload: the chunk is not a single LZ4 frame of the declared size")
+    }
     guard chunk.kind == 2 else { return bytes }
     return [UInt8](unsafeUninitializedCapacity: size) { result, count in
       bytes.withUnsafeBufferPointer { grouped in

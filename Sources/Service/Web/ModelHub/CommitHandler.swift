@@ -66,7 +66,7 @@ struct CommitHandler {
           + "`registry-admin privacy private` makes the registry private")
     }
     guard body["private"] != true || visibility == "private" else {
-      throw HubError.bad("the parameters private and visibility contradict each other")
+      throw HubError.bad("the parameters \"private\" and \"visibility\" contradict each other")
     }
     if visibility == "private" {
       request.warn(meaningOfPrivate(for: name))
@@ -81,8 +81,8 @@ struct CommitHandler {
       if try registry.notes.ref(found, ModelOperation.main) != nil { throw Exists(name: found) }
       guard try registry.entries.get(name) != nil, try registry.notes.refs(of: name).isEmpty else { return }
       throw HubError.bad(
-        "the entry \(name) has a drive but no versions, and an upload would "
-          + "replace that drive; \(SignedRegistry.pinning(name))")
+        "cannot upload to \(name): the upload would replace the entry's drive, whose files "
+          + "are not saved in any version; \(SignedRegistry.pinning(name))")
     }
     do {
       // Clients call create before each upload, so an existing model must get 409 even if its name is now reserved.
@@ -110,12 +110,12 @@ struct CommitHandler {
   private func meaningOfPrivate(for name: String) -> String {
     guard request.permits().hasLimitedTokens else {
       return
-        "privacy applies to the registry as a whole: every member, and everyone with a token or key for "
-        + "the registry, can read every model, because a prefix limits only writes"
+        "privacy applies to the registry as a whole: every member, and everyone with a token or key for the "
+        + "registry, can read every model. Limiting a token to a name prefix restricts only its writes"
     }
     return
-      "a private model is hidden only from strangers and from tokens that are limited to other prefixes: every "
-      + "member, every key, every unlimited token, and every token whose prefix matches \(name) can read it"
+      "this private model can still be read by every member, every authorized key, every unlimited "
+      + "token, and every token that is limited to a prefix of the name \(name)"
   }
 
   // `delete` and `move` do not follow renames: a cleanup script would hit a model that was moved out of its way.
@@ -215,8 +215,8 @@ struct CommitHandler {
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
       request.warn(
-        "the commit message in the request is ignored: squashing keeps the "
-          + "newest commit, and that commit keeps its message")
+        "the commit message in the request is ignored: a squashed branch keeps "
+          + "its newest commit unchanged, including the message")
     }
     let access = try readerPool.access(for: request.caller)
     let registry = try access.read()
@@ -228,7 +228,8 @@ struct CommitHandler {
     let named = Set(refs.map(\.id))
     let unnamed = try line.all(from: head, isCertain: true, registry).filter { !named.contains($0) }
     if unnamed.contains(where: shared.contains) {
-      request.warn("versions that also belong to another branch were kept; `hc-drive prune` deletes them")
+      request.warn(
+        "squashing kept the old versions that also belong to another branch; `hc-drive prune` deletes old versions")
     }
     _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed())
     request.answer([:])

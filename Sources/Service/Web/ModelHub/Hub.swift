@@ -138,8 +138,8 @@ package final class Hub: Sendable {
       guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
         throw HubError(
           403,
-          "cross-origin requests to the hub may only read, and must come from "
-            + "an origin given to `rpc-serve --http-origin`")
+          "cross-origin requests to the hub must be read-only, and must come from "
+            + "an origin that `rpc-serve --http-origin` allows")
       }
       return request.transfer.answer(HTTPResponse(.noContent))
     }
@@ -274,8 +274,8 @@ package final class Hub: Sendable {
     case .xetDownload:
       throw HubError(
         404,
-        "this server does not support downloads by Xet, but the client has cached Xet "
-          + "information from another hub; set HF_HUB_DISABLE_XET=1")
+        "this server does not support downloads by Xet, which the client tries because it has cached "
+          + "Xet information from another hub; set HF_HUB_DISABLE_XET=1 for the client")
     case .commit(let branch): try changes.commit(name, branch)
     case .makeTag(let revision): try refs.makeTag(name, revision)
     case .makeBranch(let branch):

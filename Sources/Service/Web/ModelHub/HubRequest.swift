@@ -45,7 +45,9 @@ struct HubRequest {
 
   func limit(_ most: Int) throws -> Int {
     guard let text = self["limit"] else { return most }
-    guard let limit = Int(text), limit > 0 else { throw HubError.bad("the parameter limit must be a positive integer") }
+    guard let limit = Int(text), limit > 0 else {
+      throw HubError.bad("the parameter \"limit\" must be a positive integer")
+    }
     return min(limit, most)
   }
 

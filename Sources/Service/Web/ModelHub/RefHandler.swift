@@ -127,7 +127,8 @@ struct RefHandler {
     guard let former = try registry.notes.formerVersion(ofBranch: branch, of: name, cut: cut) else {
       throw HubError(
         409,
-        "this node does not know the previous version of the branch \(branch); promote a specific version instead")
+        "cannot roll back the branch \(branch), because this node does not know its previous "
+          + "version; specify the version that the branch should point to")
     }
     guard try registry.notes.standing(name, former)?.isFinished == true else {
       let fate = registry.findInTrash(name, "\(former)") == nil ? "was deleted" : "is in the trash"

@@ -113,7 +113,7 @@ struct RepoListHandler {
         "this server does not support sort=\((key ?? "").prefix(40)); sort by lastModified or createdAt")
     }
     guard request["direction"] == nil || key != nil && ["1", "-1"].contains(request["direction"]) else {
-      throw HubError.bad("the parameter direction must be 1 or -1, and requires the parameter sort")
+      throw HubError.bad("the parameter \"direction\" must be 1 or -1, and requires the parameter \"sort\"")
     }
     let scan = try items(
       after: key == nil ? request["cursor"] : nil, scanning: key == nil ? Self.scanCount : .max,
@@ -204,7 +204,7 @@ struct RepoListHandler {
   func trash() throws {
     let (name, revision) = (request.all("name").first, request.all("revision").first)
     guard name != nil || revision == nil else {
-      throw HubError.bad("the parameter revision requires the parameter name")
+      throw HubError.bad("the parameter \"revision\" requires the parameter \"name\"")
     }
     let (deletions, details, length) = try readerPool.read(nil) { registry in
       // A hidden name is not looked up, since it may be the former name of a model that the caller may see.

@@ -19,8 +19,8 @@ extension StoreReaderPool {
       return problem(ModelFailure.unsigned(change: change, silence: nil, waits: []))
     case ModelFailure.stalled(let name, .copies(let reply, _), _):
       return plain(
-        "the files of \(name) reached only \(reply.holders.count) of the "
-          + "\(reply.needed) required nodes, so nothing was changed")
+        "the files of \(name) were copied to only \(reply.holders.count) of the "
+          + "\(reply.needed) required nodes, so the model was not changed")
     case ModelFailure.stalled(let name, _, let isNew):
       return problem(ModelFailure.stalled(name, .signatures(waits: []), isNew: isNew))
     case is NodeClient.NoAnswer: return plain("the node does not answer")
@@ -29,7 +29,9 @@ extension StoreReaderPool {
       // These reasons describe only the request.
       case .notAuthorized, .badRequest, .badEntry, .tooLarge, .noSuchEntry, .noDrives: return nil
       case .tooFewReplicas:
-        return plain("too few members store files, so a version cannot get the required number of replicas")
+        return plain(
+          "a version cannot be copied to the required number of nodes, because too "
+            + "few members are configured to keep the files of models")
       case .noMajority: return problem(ModelFailure.unconfirmed(waits: []))
       default: return plain("the node refuses the request with \(refusal.code?.rawValue ?? "an unknown code")")
       }

@@ -30,8 +30,8 @@ struct UndeleteHandler {
     guard !deletions.isEmpty else {
       throw HubError(
         403,
-        "the deleted versions belong to a model that has been renamed, and "
-          + "this token may not write to the model's new name")
+        "cannot restore the versions: their model has been renamed, and this "
+          + "token has no permission to write under the new name")
     }
     let undeletion = try plan(deletions, as: newName, signed)
     try request.transfer.checkWaiting()
@@ -39,14 +39,14 @@ struct UndeleteHandler {
     guard restored.count == undeletion.deletions.count else {
       throw HubError(
         409,
-        "not everything was restored: the model \(undeletion.target) now has other branches "
-          + "or tags with the same names, or was changed at the same time"
+        "some branches or tags were not restored: either their names are now in use in the model "
+          + "\(undeletion.target), or another write changed the model at the same time"
       )
     }
     if try access.read().hasTagsAgainstRule(undeletion.target) {
       request.warn(
-        "the retention rule would delete some restored versions again, so each of them is "
-          + "now protected by a tag named \(RetentionRule.tagPrefix)ID")
+        "some restored versions were given a tag named \(RetentionRule.tagPrefix)ID, "
+          + "because the retention rule would otherwise delete them again")
     }
     let ids = try restored.flatMap { try signed.notes.standings(of: $0.item.place) }.map { JSON.string("\($0.id)") }
     request.answer([
@@ -85,7 +85,8 @@ struct UndeleteHandler {
           "only versions were deleted, not a whole model, and there is no model \(name) "
             + "to restore them into; set toRepo to an existing model"
         case .noModel(_, let model?):
-          "these versions were deleted separately from their model; restore the model \(model.text) first"
+          "these versions and their model were deleted separately; restore the "
+            + "model \(model.text) first, and then the versions"
         }
       throw HubError(409, text)
     }

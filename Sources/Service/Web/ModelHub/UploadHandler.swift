@@ -66,7 +66,8 @@ struct UploadHandler {
     }
     if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
       let text =
-        "the Python client cannot download a file above 50 GB, such as \(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")): save it in shards"
+        "the Python client cannot download a file above 50 GB, such as "
+        + "\(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")); split the file into smaller shards"
       request.warn(text)
       readerPool.settings.warn("\(name): \(text)")
     }
@@ -131,8 +132,8 @@ struct UploadHandler {
     let declared = request.transfer.byteCount.map { UInt64($0) }
     guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
       throw HubError.bad(
-        "the size of the file is missing or inconsistent: send the parameter size or the "
-          + "header Content-Length; if you send both, they must be equal")
+        "the size of the file is missing or inconsistent: send the parameter \"size\" or "
+          + "the header Content-Length; if you send both, they must be equal")
     }
     try uploads.receive(size, expected: Fixed32(sha256: hash), from: request.sender, request.transfer.read)
     request.answer([:])
@@ -186,8 +187,7 @@ struct UploadHandler {
             piece.chunks.upperBound <= xorb.chunks.count
           else {
             throw HubError.bad(
-              "the Xet shard refers to chunks that were not uploaded to this "
-                + "node, or whose upload has expired; upload again")
+              "some chunks of this Xet upload have expired, or were never sent to this node; upload the files again")
           }
           try request.transfer.checkWaiting()
           let input = try xorb.file.open()

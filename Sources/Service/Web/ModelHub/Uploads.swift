@@ -268,9 +268,9 @@ final class Uploads: Sendable {
   private func text(of obstacle: Obstacle, _ byteCount: UInt64) -> String {
     switch obstacle {
     case .limit(let used):
-      "no room for an upload of \(sizeText(byteCount)): unfinished uploads are limited "
-        + "to \(sizeText(limit)) and \(Self.itemCount) files, and already use "
-        + "\(sizeText(used)); `rpc-serve --http-uploads` sets the size limit"
+      "no room for an upload of \(sizeText(byteCount)): unfinished uploads already use "
+        + "\(sizeText(used)), and are limited to \(sizeText(limit)) and \(Self.itemCount) files "
+        + "in total; `rpc-serve --http-uploads` sets the size limit"
     case .disk: "the node's disk has no room for another \(sizeText(byteCount)): its store already uses \(space().text)"
     }
   }

@@ -238,7 +238,7 @@ public struct Access: Sendable {
     let names = address.map { "\($0.origin.host), localhost and IP addresses" } ?? "localhost, 127.0.0.1 and [::1]"
     throw Refusal(
       .forbidden, "FOREIGN_HOST",
-      "without a token, this server accepts only requests addressed to \(names), not to \(host)\(Self.remedy)")
+      "without a token, this server accepts only requests for the hosts \(names), not for \(host)\(Self.remedy)")
   }
 
   private static let remedy = "; set the public address of a proxy with rpc-serve --http-url"

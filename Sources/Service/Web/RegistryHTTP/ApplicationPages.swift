@@ -41,8 +41,8 @@ package struct ApplicationPages: Sendable {
     case .page, .drive, .status, .conflicts, .peers, .health, .ready, .metrics, .graph:
       throw Refusal(
         .forbidden, "FOREIGN_ORIGIN",
-        "web pages whose origin is allowed by --http-app-origin may use "
-          + "only the routes of records, calls and /changes")
+        "this route is not available to web pages from other origins: --http-app-origin "
+          + "allows them only to access records, call methods and read /changes")
     }
   }
 }

@@ -22,10 +22,10 @@ struct ConflictList {
     wantsRequests = try query.flag("requests")
     limit = try query.limit()
     if kind == nil, let text = query["kind"] {
-      throw .badRequest("the parameter kind must be \"refused\" or \"replaced\", not \(text)")
+      throw .badRequest("the parameter \"kind\" must be \"refused\" or \"replaced\", not \(text)")
     }
     if since == nil, let text = query["since"] {
-      throw .badRequest("the parameter since must be the position of a conflict, not \(text)")
+      throw .badRequest("the parameter \"since\" must be the position of a conflict, not \(text)")
     }
   }
 

@@ -18,7 +18,7 @@ struct FileList: Sendable {
   init(_ text: String, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
     guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("\(text) is not a valid drive key") }
     guard let after = try? DrivePath(query["after"] ?? "/", convention: .unix) else {
-      throw .badRequest("the parameter after must be a valid path")
+      throw .badRequest("the parameter \"after\" must be a valid path")
     }
     (self.key, self.after, self.consistency) = (key, after, consistency)
     limit = try query.limit()

@@ -17,7 +17,7 @@ struct HTTPCallOptions: Sendable {
     var consistency = try query.waits() ? Consistency.settled : .local
     if let name = query.option(Resource.consistency) {
       guard consistency == .local else {
-        throw .badRequest("the parameter consistency cannot be combined with wait=signed")
+        throw .badRequest("the parameter \"consistency\" cannot be combined with wait=signed")
       }
       do { consistency = try Consistency(named: name) } catch { throw .badRequest("consistency=\(name): \(error)") }
     }

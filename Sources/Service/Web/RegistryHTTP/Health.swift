@@ -28,7 +28,11 @@ enum Health {
 
   /// `/ready?sticky` at a node that no proxy has chosen.
   static let unused = HTTPResponse.json(
-    ["status": "unused", "error": "no proxy has selected this node with the header X-Sticky", "code": "unused"],
+    [
+      "status": "unused",
+      "error": "no proxy is sending uploads to this node: proxies mark such requests with "
+        + "the header X-Sticky, and none has arrived recently", "code": "unused",
+    ],
     .unavailable)
 
   private static func response(_ problems: [NodeWait]) -> HTTPResponse {

@@ -66,7 +66,7 @@ enum MethodCall {
     switch self {
     case .command where ![.local, .settled].contains(options.consistency):
       throw Refusal.badRequest(
-        "this method is handled by an external command, so it does not support the parameter consistency")
+        "this method is handled by an external command, so it does not support the parameter \"consistency\"")
     case .command where options.call.countsOnce:
       throw Refusal.badRequest("this method is handled by an external command, so it does not support Idempotency-Key")
     case .command(let name): return .run(method: name, value: request.body)

@@ -27,10 +27,12 @@ enum Metrics {
       metrics.add("view_length_blocks", "Length of the database's view.", view.length)
       metrics.add(
         "view_signed_length_blocks", "Length of the part of the view that a majority has signed.", view.signedLength)
-      metrics.add("view_unsigned_blocks", "Blocks that wait for signatures.", Int(view.length) - Int(view.signedLength))
+      metrics.add(
+        "view_unsigned_blocks", "Blocks of the view that a majority has not signed yet.",
+        Int(view.length) - Int(view.signedLength))
     }
     metrics.add(
-      "time_to_sign_seconds", "How long new parts of the database waited for signatures of a majority.",
+      "time_to_sign_seconds", "Time that new blocks of the view waited until a majority had signed them.",
       count: figures.signing.count, milliseconds: figures.signing.milliseconds)
     add(status, to: &metrics)
     metrics.add("connections", "Open connections for RPC calls and log replication.", figures.connectionCount)
@@ -47,9 +49,11 @@ enum Metrics {
     }
     if let history = figures.space?.history {
       metrics.add(
-        "store_history_bytes", "Estimate of what `registry-admin compact --keep-changes 0` frees.", history.blocks)
+        "store_history_bytes", "Estimated disk space that `registry-admin compact --keep-changes 0` would free.",
+        history.blocks)
       metrics.add(
-        "store_history_hashes_bytes", "Estimate of the additional space that compacting with --drop-hashes frees.",
+        "store_history_hashes_bytes",
+        "Estimated additional disk space that a compaction would free with --drop-hashes.",
         history.hashes)
     }
     metrics.add(
@@ -57,10 +61,13 @@ enum Metrics {
       status.live?.copies?.trashByteCount ?? 0)
     if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
     if let mirrors {
-      metrics.add("upstream_hits_total", "Downloads of mirrored files that needed no fetch.", mirrors.hits)
-      metrics.add("upstream_misses_total", "Downloads that needed the upstream.", mirrors.misses)
+      metrics.add(
+        "upstream_hits_total", "Downloads of mirrored files that were served without fetching from the upstream.",
+        mirrors.hits)
+      metrics.add(
+        "upstream_misses_total", "Downloads for which the file had to be fetched from the upstream.", mirrors.misses)
       metrics.add("upstream_requests_total", "Requests to the upstream.", mirrors.requests)
-      metrics.add("upstream_fetched_bytes_total", "Bytes of files from the upstream.", mirrors.bytes)
+      metrics.add("upstream_fetched_bytes_total", "Bytes of files fetched from the upstream.", mirrors.bytes)
       metrics.add(
         "upstream_failures_total", "Requests to the upstream that failed.",
         mirrors.failures.sorted(by: <).map { ([("kind", $0.key)], $0.value) })
@@ -79,7 +86,8 @@ enum Metrics {
     metrics.add("log_length_blocks", "Known length of each log.", logs.map { ($0.labels, $0.log.knownLength) })
     metrics.add(
       "log_stored_blocks",
-      "Blocks of each log that are stored here without a gap, including those dropped by a compaction.",
+      "Blocks of each log that this node has, up to the first missing block. "
+        + "Blocks deleted by a compaction count as present.",
       logs.map { log in (log.labels, status.storedLength(of: log.log)) })
     metrics.add(
       "node_up", "Whether each node of the registry was heard from recently.",
@@ -87,7 +95,9 @@ enum Metrics {
     func reasons(_ waits: [NodeWait]) -> [(MetricsText.Labels, Int)] {
       Set(waits.map(\.reason)).sorted().map { ([("reason", $0)], 1) }
     }
-    metrics.add("waits", "What the node is waiting for, by reason.", reasons(status.waits + status.problems))
+    metrics.add(
+      "waits", "The conditions that the node is waiting for, labeled by reason.",
+      reasons(status.waits + status.problems))
     metrics.add("problems", "Problems that require an operator's action, by reason.", reasons(status.problems))
     metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
     metrics.add("ready", "Whether /ready answers with 200.", status.obstacles.isEmpty ? 1 : 0)
@@ -99,27 +109,30 @@ enum Metrics {
     metrics.add("versions", "Versions of models.", copies?.versionCount ?? 0)
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)
     metrics.add(
-      "versions_short_of_copies", "Versions whose files are on fewer than a majority of the members.",
+      "versions_short_of_copies", "Model versions whose files are not stored on a majority of the members.",
       copies?.shortCount ?? 0)
     if let scrub = status.live?.scrub {
       metrics.add(
         "scrub_time_seconds", "When all logs and views were last checked for damage.", (scrub.time ?? 0) / 1_000)
       metrics.add(
         "scrub_damaged_total", "Damaged blocks and hashes found in logs, views or files of models.", scrub.damageCount)
-      metrics.add("scrub_lost_blocks", "Damaged blocks that no peer has sent again yet.", scrub.lostCount)
+      metrics.add(
+        "scrub_lost_blocks", "Damaged blocks that have not yet been replaced with an intact copy from a peer.",
+        scrub.lostCount)
     }
     for case (let name, let job?) in [("backup", status.live?.backup), ("compaction", status.live?.compaction)] {
       metrics.add("\(name)_time_seconds", "When the last successful \(name) began, or 0.", (job.time ?? 0) / 1_000)
     }
     if let age = status.live?.backup?.age {
-      metrics.add("backup_age_seconds", "Age of the last good snapshot.", age / 1_000)
+      metrics.add("backup_age_seconds", "Age of this node's last successful backup snapshot.", age / 1_000)
     }
     if let age = status.clusterBackup?.age {
-      metrics.add("cluster_backup_age_seconds", "Age of the last good snapshot of any member.", age / 1_000)
+      metrics.add(
+        "cluster_backup_age_seconds", "Age of the newest successful backup snapshot among all members.", age / 1_000)
     }
     metrics.add(
       "grant_expiry_time_seconds",
-      "For each grant name, when the next of its grants expires, or, if all have expired, when the last one did.",
+      "The next expiry time among the grants with each name. If all have expired, the most recent expiry time.",
       status.grantExpiries.map { ([("name", $0.name)], $0.time / 1_000) })
     if let https = status.live?.https {
       metrics.add("tls_certificate_expiry_time_seconds", "When the certificate in use expires.", https.expiry / 1_000)

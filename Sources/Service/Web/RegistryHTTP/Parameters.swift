@@ -64,7 +64,7 @@ struct Parameters {
   /// Whether the client has asked to be answered when its write is signed.
   func waits() throws(Refusal) -> Bool {
     guard let text = option("wait") else { return false }
-    guard text == "signed" else { throw .badRequest("the parameter wait must be \"signed\", not \(text)") }
+    guard text == "signed" else { throw .badRequest("the parameter \"wait\" must be \"signed\", not \(text)") }
     return true
   }
 

@@ -102,7 +102,8 @@ package struct WriteBatch {
   package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
-        "no space left for the store: the rest of the disk is reserved for deleting and voting",
+        "the store's disk is almost full: the remaining space is reserved for "
+          + "deletions and for the votes that make writes final",
         remedy: remedyForFullDisk, isDamaged: false)
     }
     var operations = try asked.map { try asSeen($0) }
@@ -276,7 +277,8 @@ package struct WriteBatch {
     let deletesModel = changes.contains { $0.deletedModel != nil }
     if deletesModel, hasPatch || context.needsRecords {
       throw RegistryFailure.refused(
-        "A write that deletes entries cannot also \(hasPatch ? "patch" : "return") records", .badRequest)
+        "A write that deletes a model's entry cannot also "
+          + "\(hasPatch ? "patch" : "return") records; send separate writes", .badRequest)
     }
     let replies =
       try context.needsRecords

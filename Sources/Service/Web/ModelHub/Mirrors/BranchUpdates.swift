@@ -112,9 +112,9 @@ final class BranchUpdates: Sendable {
     for attempt in 1...Self.attemptCount {
       do { return try update(branch, from: start, to: new) } catch {
         let text =
-          "the old commit \(start.short) of \(HubName.id(of: branch.name))@\(branch.revision) "
-          + "will be served whenever the upstream is down, because files of the new commit "
-          + "\(new.commit.short) are missing: \(readerPool.problem(error).text)"
+          "cannot update the mirror \(HubName.id(of: branch.name))@\(branch.revision) from commit "
+          + "\(start.short) to \(new.commit.short), because files are missing. Whenever the upstream is down, "
+          + "clients will get the old commit. Cause: \(readerPool.problem(error).text)"
         let isOutage = (error as? UpstreamFailure)?.isOutage == true
         if attempt == 1 || !isOutage { readerPool.settings.warn(text) }
         guard isOutage else { return next = Update(target: new.commit, retryTime: Retry.now + Self.pause.afterRefusal) }

@@ -162,7 +162,8 @@ final class Fetch: Sendable {
     while !rest.isEmpty {
       let now = try wait(for: rest, rest == wanted ? checkClient : nil)
       guard let file = now.file else {
-        throw HubError(500, "internal error: the download from the upstream has no local file")
+        throw HubError(
+          500, "internal error: cannot find the local copy of a file that is being downloaded from the upstream")
       }
       if !now.wasRead {
         try state.change {

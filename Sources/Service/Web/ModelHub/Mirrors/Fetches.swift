@@ -97,8 +97,8 @@ final class Fetches: Sendable {
     else {
       throw HubError(
         503,
-        "\(file.path) has not been fetched from the upstream \(commit.snapshot.source), and this "
-          + "node is not allowed to fetch it; `hc-drive mirror` fetches the file")
+        "\(file.path) is not mirrored yet, and this node is not configured to fetch it from the "
+          + "upstream \(commit.snapshot.source); fetch the file with `hc-drive mirror`")
     }
     try upstream.check(commit.name, isRestricted: commit.snapshot.isRestricted)
     return upstream

@@ -80,8 +80,8 @@ final class Lookups: Sendable {
       ?? list(key.name, information, upstream.hub, for: lookup)
     if information.contradicts(snapshot) {
       readerPool.settings.warn(
-        "the upstream now lists different files for "
-          + "\(key.name)@\(snapshot.commit); keeping the list that was fetched first")
+        "the upstream now lists different files for the commit \(key.name)@\(snapshot.commit), "
+          + "although a commit should never change; the mirror keeps the original list")
     }
     if let span = try updates.delay(key, movingTo: snapshot) {
       return Answer(commit: snapshot.commit, aheadMilliseconds: span)

@@ -106,8 +106,9 @@ final class MirrorWriter: Sendable {
     }
     throw HubError(
       507,
-      "no room for \(file.path): this commit, together with the mirrored commits that have a tag or a branch "
-        + "set by hand, would exceed \(sizeText(upstream.byteCount)), the limit of `rpc-serve --upstream-keep`")
+      "no room for \(file.path): the mirrors would exceed "
+        + "\(sizeText(upstream.byteCount)), the limit of `rpc-serve --upstream-keep`. "
+        + "Mirrored commits with a tag or a manually set branch are never evicted to make room")
   }
 
   func add(_ name: String, _ snapshot: HubSnapshot, as revision: String) {
@@ -166,7 +167,8 @@ final class MirrorWriter: Sendable {
     let rest = state.wait(milliseconds: milliseconds) { $0.pending.values.allSatisfy { $0.failure != nil } }
     for name in Set(rest.pending.keys.map(\.name) + rest.unlisted.keys.map(\.name)) {
       readerPool.settings.warn(
-        "the newest mirrored files of \(name) were not signed before the shutdown, and must be fetched again")
+        "the newest mirrored files of \(name) must be fetched again, because the "
+          + "node shut down before the write that adds them was signed")
     }
   }
 
@@ -312,8 +314,8 @@ final class MirrorWriter: Sendable {
     guard isLost == nil else { return true }
     let cause = if case .failure(let error) = result { error.text } else { "the upstream does not answer" }
     let text =
-      "keeping \(key.name)@\(key.commit.short) beyond the --upstream-keep limit, "
-      + "because the upstream may no longer have that commit: \(cause)"
+      "not evicting the mirror \(key.name)@\(key.commit.short) despite the --upstream-keep limit, because it "
+      + "may be the last copy. Cannot check whether the upstream still has that commit: \(cause)"
     readerPool.settings.warn(text)
     UpstreamNote.full.leave(text, in: readerPool.settings.directory)
     return nil
@@ -328,10 +330,10 @@ final class MirrorWriter: Sendable {
       return true
     }
     let text =
-      "files of \(HubName.id(of: key.name)) are served but not stored: the --upstream-keep limit is used "
-      + "up by mirrors that the upstream no longer has, such as "
-      + "\(room.lostNames.sorted().prefix(3).joined(separator: ", ")); raise the limit, or delete some of those "
-      + "mirrors"
+      "files of \(HubName.id(of: key.name)) are served but not stored, because the --upstream-keep limit is "
+      + "reached. Mirrors that the upstream no longer has, such as "
+      + "\(room.lostNames.sorted().prefix(3).joined(separator: ", ")), are never evicted; delete some of them, "
+      + "or raise the limit"
     if state.change({ exchange(&$0.shortage, with: text) }) != text { readerPool.settings.warn(text) }
     UpstreamNote.full.leave(text, in: readerPool.settings.directory)
     return false

@@ -33,8 +33,8 @@ package struct UpstreamSettings: Sendable {
     let id = HubName.id(of: name)
     throw HubError(
       403,
-      "\(id) is gated or private at the upstream, and a mirror would expose it to all "
-        + "readers of this registry; --upstream-allow \(id) permits the mirror",
+      "\(id) is gated or private at the upstream, and a mirror would expose it to all readers of this "
+        + "registry; to mirror it anyway, start the node with --upstream-allow \(id)",
       code: "GatedRepo")
   }
 

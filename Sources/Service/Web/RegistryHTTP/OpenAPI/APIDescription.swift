@@ -56,7 +56,8 @@ package struct APIDescription: Sendable {
     let info: JSON = [
       "title": .string(definition.name), "version": .string("\(definition.version)"),
       "description": .string(
-        "The records and calls of the database \(definition.name). The version is that of its schema."),
+        "The HTTP API of the database '\(definition.name)'. The API's version "
+          + "number is the version of the database's schema."),
     ]
     // A relative address holds under each name and scheme by which a client reaches the node.
     let server: JSON = ["url": .string(publicPath.isEmpty ? "/" : publicPath)]

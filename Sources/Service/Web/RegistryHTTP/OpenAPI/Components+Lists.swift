@@ -53,7 +53,9 @@ extension Components {
   var feedRequest: JSON {
     named("feed request") {
       JSONSchema.closedObject(Query.feedMembers.map { ($0, JSONSchema.text) }, required: ["since"])
-        .described("Asks for the signed changes after a position, '0' or 'now', and waits a while if there are none.")
+        .described(
+          "Requests the signed changes after 'since', which is a position, '0' or 'now'. If "
+            + "there are no changes yet, the node waits a while before it answers.")
     }
   }
 
@@ -72,8 +74,8 @@ extension Components {
         (
           "historyStart",
           JSONSchema.count.described(
-            "The block at which the full history begins. A compaction has "
-              + "kept only the last change before this block.")
+            "The block of the view from which the history is complete. A compaction has "
+              + "deleted the record's earlier changes, except the last one.")
         ),
       ]
       return JSONSchema.object(members, required: ["changes"])
@@ -92,8 +94,8 @@ extension Components {
         ("length", JSONSchema.count),
       ]
       return JSONSchema.object(members, required: ["op"]).described(
-        "For 'put', the value is the record; for 'del', it is the record's key. "
-          + "'truncate' occurs only in a feed, and has a length.")
+        "One change. If 'op' is 'put', 'value' is the record; if 'op' is 'del', 'value' is the record's key. "
+          + "The op 'truncate' occurs only in the change feed, and comes with the field 'length'.")
     }
   }
 

@@ -45,8 +45,8 @@ extension Components {
     case Resource.consistency:
       (
         named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) },
-        "The state to read: everything that the node has, only what is signed, or "
-          + "a signed state that a majority confirms as current."
+        "How current and final the data must be. A read can see all writes that this node has, only "
+          + "the signed writes, or every write that was signed before the read began."
       )
     case "limit":
       (
@@ -55,9 +55,13 @@ extension Components {
       )
     case "after": (text, "The value of 'next' from the previous page.")
     case "before": (count, "The value of 'next' from the previous page.")
-    case "versions": (flag, "In a registry, adds the changes of versions, branches and tags.")
+    case "versions": (flag, "Also include the changes of model versions, branches and tags. Only for a registry.")
     case "since":
-      (text, "The position after which the feed begins: the id of an event, the ETag of a list, '0' or 'now'.")
+      (
+        text,
+        "The position after which the feed begins. Pass the id of an event, the ETag "
+          + "of a list response, '0' for the beginning, or 'now'."
+      )
     case "collection": (text, "Only the changes of this collection.")
     case "prefix": (text, "Only the records whose key begins with this text.")
     default: (text, "")
@@ -73,7 +77,11 @@ extension Components {
     }
     return switch name {
     case _ where RecordSelection.comparisons.contains(name):
-      (text, "Applies the comparison \(name) to several fields: a JSON object that maps field names to values.")
+      (
+        text,
+        "A JSON object that maps field names to values. Selects the records in which "
+          + "each field satisfies the comparison '\(name)' with its value."
+      )
     case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
     case "search": (text, "Words that a record must contain (case-insensitive).")
     case "after":
@@ -83,7 +91,11 @@ extension Components {
       )
     case "reverse": (flag, "List the records in reverse order.")
     case "at":
-      (text, "Read an earlier state, given as the ETag of a list. Use it to read all pages from the same state.")
+      (
+        text,
+        "Read the database as it was at the time of an earlier list response, whose ETag "
+          + "you pass here. This keeps the pages of a list consistent."
+      )
     case "only.where": (text, "Conditions such as 'count>=2 and item=tea'.")
     case "only.count": (flag, "Answer with the number of records.")
     case "only.plan": (flag, "Answer with the query plan, which shows how the records would be found.")
@@ -93,7 +105,7 @@ extension Components {
         "Answer with the distinct values of this field, which must be the first field of the key or of an index."
       )
     case "by.field": (example(collection.fields.map(\.path)), "Sort by this field.")
-    case "by.change": (flag, "Sort by the last change, the newest first.")
+    case "by.change": (flag, "Sort the records by when they were last changed, the newest first.")
     default: nil
     }
   }

@@ -38,7 +38,9 @@ extension Components {
       }
       let sections = PatchSection.allCases.map { ($0.rawValue, anyObject) }
       return JSONSchema.closedObject(members + sections, required: hasKey ? keys : []).described(
-        "The fields to change. '.if' has conditions on fields of any type, and '.merge' has objects to merge into fields."
+        "The fields to change. The optional field '.if' maps field names to conditions "
+          + "that the stored record must satisfy. The optional field '.merge' maps field names "
+          + "to objects that are merged into the stored values."
       )
     }
   }
@@ -87,7 +89,8 @@ extension Components {
       let sum =
         collection.takesSums(field.name) ? [("add", field.type == "float64" ? JSONSchema.number : Self.amount)] : []
       return JSONSchema.closedObject(sum + words.map { ($0, value) })
-        .described("Changes the field, if its stored value satisfies all the given comparisons.")
+        .described(
+          "A change to one field. If you include comparisons, the field's stored value must satisfy all of them.")
     }
   }
 

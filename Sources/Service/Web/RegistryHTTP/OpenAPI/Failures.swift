@@ -39,17 +39,18 @@ enum Failures {
     case .badRequest: "The request is invalid."
     case .unauthorized: "The request needs a token, or its token is unknown or has expired."
     case .forbidden: "The token lacks the permission, or the request comes from a web page of another origin."
-    case .notFound: "There is no such record, method or state."
+    case .notFound: "The requested record, method or database state does not exist."
     case .requestTimeout: "The request did not arrive in time."
-    case .conflict: "The present state of the database does not allow the request."
+    case .conflict: "The request conflicts with the current state of the database."
     case .gone: "The node no longer has the state or the history that the request needs."
-    case .preconditionFailed: "A condition does not hold."
+    case .preconditionFailed: "A precondition of the request, such as If-Match, is not met."
     case .tooLarge, .targetTooLong, .fieldsTooLarge: "A part of the request is too large."
     case .unsupportedMedia:
-      "The body is compressed, or it is a merge patch and some member may not support merge patches."
+      "The body's format is unsupported: compressed bodies are never accepted, and "
+        + "merge patches only if all members are known to support them."
     case .unavailable: "Try again later, or at another node."
     case .gatewayTimeout: "The request timed out. If it was a write, the write remains stored, so do not repeat it."
-    default: "The node, a program or a command has failed."
+    default: "An error occurred in the node, or in a program or external command that the node ran."
     }
   }
 }

@@ -21,16 +21,23 @@ enum Header: String {
     switch self {
     case .ifMatch: "Write only if the record still has this ETag."
     case .ifNoneMatch:
-      "A read answers 304 if the result still has this ETag. With '*', a "
-        + "put writes only if the record does not exist."
-    case .idempotencyKey: "A random text. A write that is repeated with the same key is applied only once, at any node."
+      "For a read: answer 304 if the result still has this ETag. For a put: "
+        + "'*' writes the record only if it does not exist yet."
+    case .idempotencyKey:
+      "A random text that identifies a write. If you retry the write with the same "
+        + "text, even at another node, it is applied only once."
     case .prefer:
-      "With '\(HTTPCallOptions.representation)', a write with 'wait=signed' returns the records as they were stored."
+      "Set this header to '\(HTTPCallOptions.representation)' to get the stored "
+        + "records in the answer to a write. Requires 'wait=signed'."
     case .lastEventID: "The id of the last event that the client has handled. It takes precedence over 'since'."
-    case .tag: "Identifies the content of a record, or the state that a list shows."
+    case .tag:
+      "For a record, identifies its content. For a list, identifies the "
+        + "state of the database from which the list was read."
     case .link: "The address of the next page, or of the outcome of a write."
     case .location: "The path of the new record, or of the outcome of a write."
-    case .warning: "Warns that a range is compared as text, although its bound looks like a number or a date."
+    case .warning:
+      "Warns that a range condition compares values as text, although the "
+        + "value that you gave looks like a number or a date."
     case .preferenceApplied: "Present if the answer contains the records as the write stored them."
     case .replayed: "'true' if the same write was already received with the same Idempotency-Key."
     case .expectedOutcome: "'refused' if the write is expected to be refused, judging by this node's current records."

@@ -10,7 +10,7 @@ extension Operation {
     case .command:
       let (type, bytes) = ("application/octet-stream", JSONSchema.text.with("format", "binary"))
       operation.bodies = [(type, bytes)]
-      operation.answer(.ok, "The output of the command.", bytes, type: type)
+      operation.answer(.ok, "The output of the external command that handles this method.", bytes, type: type)
       return operation
     case .typed(let method): operation.describe(method, components)
     case .ofDefinition(let method): operation.describe(method, components)
@@ -45,7 +45,9 @@ extension Operation {
     }
     guard method.name != EntryQuery.method else {
       bodies = [(Self.jsonType, components.listRequest(isEntries: true))]
-      return answer(.ok, "A page, a count or a plan.", components.listAnswer(.entries, isEntries: true))
+      return answer(
+        .ok, "A page of entries, their count, or the query plan, depending on the request.",
+        components.listAnswer(.entries, isEntries: true))
     }
     if case .type(let type) = method.widestRequest { bodies = [(Self.jsonType, schema(type, .request))] }
     switch method.reply {
@@ -77,12 +79,15 @@ extension Operation {
     case .list(let collection):
       request = components.listRequest(isEntries: false, or: [components.feedRequest])
       let reply = components.listAnswer(collection, isEntries: false, or: [components.feedPage(collection)])
-      answer(.ok, "A page, a count, a plan or changes, as the request asks.", reply)
+      answer(
+        .ok, "A page of records, their count, the query plan, or a page of changes, depending on the request.", reply)
     case .program(let program):
       request = components.requests.schema(program.requestType)
       guard let type = program.replyType else { break }
       let reply = components.reply(program.operation, components.answers.schema(type))
-      answer(.ok, "With 'wait=signed', the reply of the program.", reply, headers: [.replayed])
+      answer(
+        .ok, "The reply of the program that carries out this operation. Returned only with 'wait=signed'.", reply,
+        headers: [.replayed])
     }
     bodies = [(Self.jsonType, request)]
     switch method {

@@ -20,10 +20,12 @@ extension Operation {
 
   private mutating func takeKey(of form: RecordForm, _ components: Components) {
     parameters += zip(Self.variables(of: form.collection), form.collection.key).map { name, field in
-      var (schema, text) = (components.requests.parameter(field.type), "The field \(field.path) of the key.")
+      var (schema, text) = (
+        components.requests.parameter(field.type), "The value of the record's key field '\(field.path)'."
+      )
       if schema["type"] == "string" { schema = schema.with("minLength", 1) }
       if field.holdsStrings, !form.isEntries {
-        text += " Write '=.' if the value is '.', and '=..' if the value is '..'."
+        text += " URLs treat the path segments '.' and '..' specially, so write these two values as '=.' and '=..'."
       }
       return Self.parameter(name, in: "path", schema, text)
     }
@@ -37,7 +39,9 @@ extension Operation {
       .ok, "A page of records, unless 'only.count', 'only.plan' or 'only.values' asks for another answer.",
       components.listAnswer(form.collection, isEntries: form.isEntries, or: [components.distinctValues]),
       headers: [.tag, .link, .warning])
-    operation.answer(.notModified, "The database has not changed.", headers: [.tag])
+    operation.answer(
+      .notModified, "The database has not changed since the response whose ETag you sent in If-None-Match.",
+      headers: [.tag])
     return operation
   }
 
@@ -140,7 +144,13 @@ extension Operation {
 
   mutating func answerWithOutcome(_ components: Components) {
     let outcome = components.named("write outcome") {
-      JSONSchema.object([("reply", JSONSchema.anything.described("The reply of a program, or the stored records."))])
+      JSONSchema.object([
+        (
+          "reply",
+          JSONSchema.anything.described(
+            "The reply of the program that carried out the operation, or the records that the write stored.")
+        )
+      ])
     }
     answer(.ok, "The write has taken effect.", outcome)
   }
