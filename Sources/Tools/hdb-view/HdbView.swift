@@ -7,7 +7,8 @@ struct HdbView: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "hdb-view",
     abstract: "Query the records of a database and their history, in a store or at another node.",
-    discussion: "The view is the log that holds the records. Its length identifies a state of the database.",
+    discussion: "The view is the log that holds the records. It grows as records change, so "
+      + "its length serves as a version number of the database.",
     version: Version.current,
     subcommands: [
       GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, SQLCommand.self, WatchCommand.self,

@@ -19,7 +19,7 @@ struct AddWriterCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Give or remove a member's vote even if too few indexers would be up to form a majority.")
+    help: "Change whether the member votes, even if too few indexers would then be up to form a majority.")
   var isForced = false
 
   @Argument(help: "The new node's local key, or its name while it is connected.")

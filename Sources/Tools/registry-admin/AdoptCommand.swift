@@ -4,7 +4,7 @@ import ToolKit
 struct AdoptCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "adopt",
-    abstract: "Let the node write to a store that was copied or moved here.")
+    abstract: "Make a store writable again after it was copied or moved.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

@@ -25,7 +25,9 @@ struct ApplyCommand: ParsableCommand {
     help: ArgumentHelp("The log in which to build the view; created if it does not exist.", valueName: "name"))
   var log = RegistryView.name
 
-  @Flag(name: .customLong("answer"), help: "Run as the program of `ab-linearize follow --apply`, see ab-apply(5).")
+  @Flag(
+    name: .customLong("answer"),
+    help: "Apply the log entries that `ab-linearize follow --apply` sends when it runs this command; see ab-apply(5).")
   var answer = false
 
   @Argument(
@@ -36,8 +38,8 @@ struct ApplyCommand: ParsableCommand {
     if log.isEmpty { throw ValidationError("--log needs the name of a log") }
     if answer, file != "-" || log != RegistryView.name || options.json || stream.frames {
       throw ValidationError(
-        "--answer cannot be combined with an input file, --log, --json or --frames, "
-          + "because it only exchanges messages with `ab-linearize follow`")
+        "--answer cannot be combined with an input file, --log, --json or --frames: with "
+          + "--answer, this command only exchanges messages with `ab-linearize follow`")
     }
   }
 
@@ -83,8 +85,8 @@ struct ApplyCommand: ParsableCommand {
         guard node.extra["indexersKnown"]?.bool != false else {
           throw ToolError(
             .integrity,
-            "the indexers of this base are unknown, so the order of the "
-              + "input may differ from the order at the members",
+            "the input may be in the wrong order, because it was ordered "
+              + "without knowing which members are the indexers",
             hint: "pipe the base's system log along with the writers' logs, or use "
               + "`ab-linearize order --store DIR` at a node")
         }
@@ -159,9 +161,9 @@ extension RegistryApply.Outcome {
   fileprivate var text: String {
     switch self {
     case .applied: "applied"
-    case .unknownOperation: "the operation id is unknown"
+    case .unknownOperation: "the type of operation is unknown"
     case .undecodable: "the data cannot be decoded"
-    case .wrongKeyLength: "the key is not 32 bytes long"
+    case .wrongKeyLength: "the key of the member to add or remove is not 32 bytes long"
     case .notRemovable: "the last indexer cannot be removed"
     }
   }

@@ -9,7 +9,7 @@ import ToolKit
 
 struct DiffCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "diff", abstract: "Print the records that differ between two lengths of the view.")
+    commandName: "diff", abstract: "Print the records that differ between two states of the database.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -24,8 +24,8 @@ struct DiffCommand: ParsableCommand {
   @Option(
     name: .customLong("load"),
     help: ArgumentHelp(
-      "With --undo: undo only the writes of the bulk load with this name, which "
-        + "rpc-call printed. Leave out the arguments <before> and <after>.",
+      "With --undo: undo only the writes of this bulk load. Give the name that rpc-call "
+        + "printed for the load, and leave out the arguments <before> and <after>.",
       valueName: "name"),
     transform: { text in
       guard let load = LoadReference(text) else {
@@ -69,7 +69,7 @@ struct DiffCommand: ParsableCommand {
     if let name = dropped.first?.name.prefix(while: { $0 != "~" }) {
       guard !undoes else { throw UndoWriter.refusal(ofDropped: dropped[0], at: min(left, right), isOnly: entry != nil) }
       Messages.warning(
-        "the collection \(name) has since been dropped; its old records are shown under the name \(dropped[0].name)")
+        "the collection \(name) was dropped; the records that it had are shown under the name \(dropped[0].name)")
     }
     let names = entry.map { [$0.name] + dropped.map(\.fullName) }
     var differences = try opened.read {

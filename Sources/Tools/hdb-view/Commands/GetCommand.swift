@@ -28,8 +28,8 @@ struct GetCommand: ParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "The record's primary key: a single value, a JSON object with the key fields, "
-        + "or the collection followed by one value per key field.",
+      "The record's primary key. Give a single value, or a JSON object with the key "
+        + "fields, or the collection's name and then one value per key field.",
       valueName: "name"))
   var words: [String] = []
 

@@ -98,7 +98,8 @@ struct LoadUndo {
     switch obstacle {
     case .unsigned:
       ToolError(
-        .temporary, "the load is not signed yet, so it is not certain which records it has replaced",
+        .temporary,
+        "cannot undo the load yet: its writes are not signed, so it is not certain which records they replaced",
         hint: "try again when this node reaches a majority; "
           + "\(here: "registry-admin status") shows what the node is waiting for")
     case .laterUnsigned:
@@ -109,13 +110,14 @@ struct LoadUndo {
           + "\(here: "registry-admin status") shows what the node is waiting for")
     case .compacted:
       ToolError(
-        .negative, "the history of the load was compacted, so the records that it has replaced are gone",
+        .negative, "cannot undo the load, because compaction has deleted the old records that the load replaced",
         hint: "to recover the old records, restore a snapshot from before the load "
           + "into a spare folder with `registry-admin restore`")
     case .notStored:
       ToolError(
         .temporary, "a part of the history since the load is not stored here",
-        hint: "a running node fetches the missing history from its peers, unless they have compacted it")
+        hint: "a running node fetches the missing history from its peers, "
+          + "unless compaction has deleted that history there")
     }
   }
 
@@ -125,16 +127,17 @@ struct LoadUndo {
       Messages.warning("\(text(counted(records.count(where: kind), "record"))) (first: \(SafeText.line(first.name)))")
     }
     warn(of: \.isRewritten) {
-      "the undo skips \($0), because a later write has stored the same value as the load"
-        + (load.nodeCount > 1 ? "; that write may be the load's own retry at another node" : "")
+      "the undo skips \($0) that a later write set to the same value as the load did, "
+        + "because undoing the load would also erase that later write"
+        + (load.nodeCount > 1 ? "; that write may be part of the same load, retried at another node" : "")
     }
     warn(of: { $0.isInterleaved && !$0.isRewritten }) {
-      "the load wrote \($0) both before and after another caller did; the undo restores "
-        + "the other caller's value, not the value from before the load"
+      "another caller changed \($0) between two writes of the load; the undo restores "
+        + "that caller's value, not the value from before the load"
     }
     warn(of: { $0.isRestored && $0.isToBeUndone }) {
-      "after the load, another caller changed \($0), and a later write restored the load's value; the undo "
-        + "erases that later write too, which is harmless if that write only undid a later load"
+      "the undo may erase newer work in \($0): after the load, another caller changed the value, and a later "
+        + "write set it back to the load's value. You can ignore this if that write came from undoing a later load"
     }
     guard load.nodeCount > 1 else { return }
     Messages.warning(

@@ -174,7 +174,7 @@ struct WatchCommand: ParsableCommand {
     do { try opened.catchUp(location, Fetching(nodes: nodes)) } catch let error as any ToolErrorConvertible {
       throw ToolError(
         .temporary,
-        "the --since position is beyond the end of the signed view: the node "
+        "this node has not reached the position given with --since: the node "
           + "is lagging, or was restored from an older backup",
         hints: [
           error.toolError.message, "try again later, or discard your copy of the records and start over with --since 0",

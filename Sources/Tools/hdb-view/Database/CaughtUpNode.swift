@@ -39,7 +39,7 @@ struct CaughtUpNode {
     if isUnconfirmed { Messages.warning("this node's state may be stale: \(FreshRead.Obstacle.unsupported.rawValue)") }
     guard silentCount > 0 else { return }
     Messages.warning(
-      "\(counted(silentCount, "member is", "members are")) silent, so recent writes may be missing here; if "
-        + "a missing write stored the same value as the load, the undo may erase that write")
+      "\(counted(silentCount, "member is", "members are")) down or cut off, so this node may lack recent "
+        + "writes; the undo may erase such a write if it set a record to the same value as the load did")
   }
 }

@@ -130,7 +130,9 @@ final class OpenView {
     case .peers(let view): try view.catchUp()
     case .log, .copy, .proof:
       throw ToolError(
-        .usage, "a fresh read works only on the store of a node (without --view), or when reading from other nodes")
+        .usage,
+        "a fresh read is not possible from this source; read from a node's own "
+          + "store without --view, or read from other nodes")
     }
   }
 
@@ -225,8 +227,12 @@ final class OpenView {
       "a running node fetches missing blocks on request: try again later, or use `rpc-call`",
       "to read from another node, pass --base KEY --peer HOST:PORT",
     ]
-    if case .log = source { hints[0] = "if `hdb-view apply` built this log, run it again with the same input" }
-    if case .copy(let base) = source { hints[0] = base.fetching + ", unless the peers have compacted that part" }
+    if case .log = source {
+      hints[0] = "if `hdb-view apply` built this log, run that command again with the same input"
+    }
+    if case .copy(let base) = source {
+      hints[0] = base.fetching + ", unless compaction has deleted the missing data at the peers"
+    }
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
   }
 
@@ -271,8 +277,8 @@ final class OpenView {
       guard first == nil, case .log = source else { throw error }
       try requireRegistry(state)
       Messages.warning(
-        "cannot tell whether the view has a schema, because blocks are "
-          + "missing here; assuming the schema of a registry")
+        "cannot read the database's schema, if it has one, because blocks of the view are "
+          + "missing here; reading the records as a registry of models")
       return .registry
     }
   }
@@ -321,7 +327,7 @@ final class OpenView {
       case .peers(let view): return try view.current(encryption)
       case .proof(let proof):
         return try ViewState(proof.key, signed: proof.log) { _ in
-          throw ToolError(.usage, "tree hashes cannot be read from a proof")
+          throw ToolError(.usage, "cannot get the view's tree hash when reading from a saved proof")
         }
       }
     }

@@ -31,7 +31,9 @@ struct Reading {
 
   func incomplete(_ entry: SpecificationEntry) -> ToolError {
     ToolError(
-      .temporary, "the index \(entry.name) is new, and does not yet cover all older records (at view length \(length))",
+      .temporary,
+      "the index \(entry.name) is new, and some older records have not been "
+        + "added to it yet (as of view length \(length))",
       hints: [
         "\(here: "hdb-view scan \(entry.collection.name)") reads all records without the index",
         "\(here: "registry-admin schema set") adds the older records to the index; if "

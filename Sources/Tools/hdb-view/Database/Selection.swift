@@ -121,8 +121,8 @@ struct Selection {
   private func explainEmptiness() {
     guard let doubtful else { return }
     Messages.warning(
-      "the argument \(doubtful) was treated as a value of the key, not as a "
-        + "condition; use --where for conditions on other fields")
+      "the argument \(doubtful) looks like a condition, but was treated as a "
+        + "key to search for; to filter by a field, use --where")
   }
 }
 

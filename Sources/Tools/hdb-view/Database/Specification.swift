@@ -148,8 +148,8 @@ extension Specification {
       found.isEmpty
         ? "no collection or index is called \(name)" : "the name \(name) matches more than one collection or index",
       hint: isAssumed
-        ? "the view is still empty, so the schema of a registry is assumed; the database's "
-          + "own schema, if any, arrives with the view's first blocks"
+        ? "this store has no data yet, so only the names of the built-in registry are known; if the "
+          + "database has its own schema, try again once its first blocks have arrived"
         : "choose one of: \(names)")
   }
 

@@ -67,8 +67,8 @@ struct SpecificationEntry {
         })
       else {
         throw misfit(
-          "a value is missing for \(field.path ?? "an earlier field"): in the key of \(name), "
-            + "a field can be given only together with all fields before it")
+          "a value is missing for \(field.path ?? "an earlier field"): to give one field of the "
+            + "key of \(name), you must also give all the key fields before it")
       }
       result.append((field, try types.value(given.remove(at: next).text, field.type, field.path ?? name)))
     }

@@ -60,7 +60,8 @@ struct ViewState {
       .incompatible, "this log does not contain a database",
       hints: [
         "\(here: "hc-log cat") shows what the log contains",
-        "if the log is a view of an encrypted base, pass --encryption-key FILE and --base KEY, and check both keys",
+        "if the log is a view of an encrypted base, pass --encryption-key FILE and --base "
+          + "KEY; if you already did, check that both keys are correct",
       ])
   }
 
@@ -72,8 +73,8 @@ struct ViewState {
   func givenUp(_ length: UInt64) -> ToolError {
     ToolError(
       .negative,
-      "compaction has deleted the history at view length \(length); the oldest available change is in "
-        + "block \(cut.start), and the oldest available state is at length \(cut.state)",
+      "compaction has deleted the history at view length \(length); you can still read changes from "
+        + "block \(cut.start) onward, and states from length \(cut.state) onward",
       hint: "another node, or an earlier backup, may still have that history")
   }
 

@@ -19,7 +19,8 @@ struct EncryptionOptions: ParsableArguments {
   @Option(
     name: .customLong("view-name"),
     help: ArgumentHelp(
-      "With --base: the name that the application gave the view, if it is not detected automatically.",
+      "With --base: the name that the application gave the view. Needed "
+        + "only if the name is not detected automatically.",
       valueName: "name"))
   var viewName: String?
 

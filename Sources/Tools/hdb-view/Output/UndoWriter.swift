@@ -19,7 +19,7 @@ struct UndoWriter {
   init(_ opened: OpenView, _ state: ViewState, _ specification: Specification, before: UInt64) throws {
     guard specification.isOfNode else {
       throw ToolError(
-        .usage, "--undo works only on the view of a node, read with the schema that is stored in the view",
+        .usage, "--undo works only on a node's database, and only with that database's own schema",
         hint: "leave out --spec")
     }
     (self.opened, definition) = (opened, specification.definition ?? .registry)
@@ -48,7 +48,8 @@ struct UndoWriter {
     try Output.standard().flush()
     guard let models else { return }
     Messages.warning(
-      "the undo skips \(counted(models.count, "model")) with published versions, such as \(models.first)")
+      "the undo skips \(counted(models.count, "model")), such as \(models.first), "
+        + "because it cannot undo changes to a model's published versions")
     Messages.hint(
       "\(here: "hc-drive undelete NAME") restores a deleted model, and "
         + "\(here: "hc-drive tag") moves a model's branches")

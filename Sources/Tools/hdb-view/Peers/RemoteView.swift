@@ -99,8 +99,8 @@ final class RemoteView {
         return .proven(registry)
       }
       Messages.warning(
-        "these records may be stale: a view gets a new key when the indexers change, and "
-          + "no peer has confirmed that this view's key is still current"
+        "these records may be stale: no peer has confirmed that this view is still in use "
+          + "(the database moves to a new view key when its indexers change)"
       )
       for hint in hints { Messages.hint(hint) }
       return .named(view)
@@ -192,7 +192,8 @@ final class RemoteView {
         guard try bee.endsBatch(at: cut.state) else {
           throw ToolError(
             .incompatible,
-            "a node reports that the view was compacted at a length in the middle of a transaction, which is invalid")
+            "a node sent invalid information about compaction: the view length at which it "
+              + "claims to have compacted is in the middle of a transaction")
         }
         var (entries, found) = (try bee.at(cut.state).range(KeyRange()), Set<UInt64>())
         while let entry = try entries.next() { found.insert(entry.sequence) }

@@ -68,8 +68,8 @@ struct TimeCheck {
     }
     if let text = collation.unreadable {
       Messages.warning(
-        "\(JSON.string(String(text.prefix(100))).text()) is not a valid "
-          + "time, so it was compared with a date as plain text"
+        "\(JSON.string(String(text.prefix(100))).text()) is compared with a date, but is "
+          + "not a valid time; the two values were compared as plain text"
       )
       Messages.hint("write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or use datetime()")
     }
@@ -78,7 +78,7 @@ struct TimeCheck {
     case .disagrees:
       Messages.warning(
         "the result may be wrong: an expression in the statement compares times as "
-          + "text, and a chronological comparison gives a different result")
+          + "text; comparing them chronologically gives a different result")
     case .unfinished(let reason):
       Messages.warning("could not check whether an expression wrongly compares times as text: \(reason)")
     }

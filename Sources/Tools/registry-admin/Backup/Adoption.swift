@@ -22,8 +22,8 @@ extension AdoptCommand {
       throw ToolError(
         .refused, "\(path) is a copy of the store \(original), which still exists",
         hints: [
-          "first stop the node of the original store, and remove that store: "
-            + "writing to both stores would fork their logs permanently",
+          "first stop the node of the original store, and remove that store: writing to both "
+            + "stores would permanently give their logs two conflicting histories",
           "--force adopts the copy anyway; the old store must then never run again",
         ])
     }
@@ -47,11 +47,13 @@ extension AdoptCommand {
     }
     try report(clone.directory, original: "another disk")
     Messages.warning(
-      "if both nodes have written since the disk was cloned, starting this node corrupts the log that they share")
+      "this node and its clone write to the same log; if both have written since "
+        + "the disk was cloned, starting this node corrupts that log")
     // Without other members, this store may have the only copy of the database.
     guard try RegistryNode(location.openNode(isReadOnly: true)).hasOtherWriters() else { return }
     Messages.hint(
-      "to be safe, move this store's store.db* files into another folder: the other members then send the log back")
+      "to be safe, move this store's store.db* files into another folder before you start "
+        + "the node; the node then fetches its log from the other members")
   }
 
   /// The old store may have written more after it was copied.

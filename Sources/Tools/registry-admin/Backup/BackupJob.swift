@@ -18,7 +18,8 @@ extension BackupCommand {
       try Backup.discontinue(location.openNode(isReadOnly: true), directory: location.resolve().path)
       try NodeRecord(directory: location.resolve().path).forget([Protection.backup, .backupOfSecrets].map(\.rawValue))
       return Messages.note(
-        "the nodes no longer expect backup snapshots, until a node that runs with --backup makes a new snapshot")
+        "the nodes no longer expect regular backups; they will expect them again "
+          + "once a node that runs with --backup makes a new snapshot")
     }
     if isStandardOutput, hasSecrets {
       throw ToolError(

@@ -55,8 +55,8 @@ struct OwnLogs {
 
   func warnOfDoubt(at path: String) {
     Messages.warning(
-      "this store refuses to write to \(text) until you fetch any newer blocks "
-        + "from peers, or confirm that no peer has newer blocks")
+      "this store may have an outdated copy of \(text), and refuses to write there until you "
+        + "fetch the newer blocks from peers, or confirm that there are none")
     for hint in settling(at: path) { Messages.hint(hint) }
   }
 
@@ -71,8 +71,8 @@ struct OwnLogs {
     guard isInDoubt else { return nil }
     return .warn(
       "logs",
-      "the store comes from a backup or an older copy, so it refuses to "
-        + "write to logs of which peers may have newer blocks",
+      "the store refuses to write to some of its logs: it comes from a backup or an "
+        + "older copy, so peers may have newer blocks of those logs",
       hint: "`hc-log confirm --store \(SafeText.word(path))` lists those logs; "
         + settling(at: path).joined(separator: "; "))
   }
