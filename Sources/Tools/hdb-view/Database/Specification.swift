@@ -148,7 +148,7 @@ extension Specification {
       found.isEmpty
         ? "no collection or index is called \(name)" : "the name \(name) matches more than one collection or index",
       hint: isAssumed
-        ? "this store has no data yet, so only the names of the built-in registry are known; if the "
+        ? "the view is still empty, so only the names of the built-in registry are known; if the "
           + "database has its own schema, try again once its first blocks have arrived"
         : "choose one of: \(names)")
   }
