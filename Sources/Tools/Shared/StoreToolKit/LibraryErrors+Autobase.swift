@@ -29,7 +29,8 @@ extension AutobaseError: ToolErrorConvertible {
       ToolError(.incompatible, Self.inLowerCase("\(self)"), hint: "upgrade hypertools")
     case .corrupt:
       ToolError(
-        .integrity, Self.inLowerCase("\(self)"), hint: "\(here: "hc-log verify") lists the damage; restore a backup")
+        .integrity, Self.inLowerCase("\(self)"),
+        hint: "run \(here: "hc-log verify") to list the damage, and restore the store from a backup")
     case .manifestUnknown:
       ToolError(
         .temporary, Self.inLowerCase("\(self)"), hint: "try again once the log's manifest has arrived from a peer")

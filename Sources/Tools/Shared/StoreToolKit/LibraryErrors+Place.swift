@@ -33,13 +33,14 @@ extension UnsafeWriteError: ToolErrorConvertible {
     case .lostLog(let path, let name, let key):
       ToolError(
         .refused,
-        "refusing to create the log \(name), because it may have existed before: the database file of \(path) "
-          + "is newer than the store's secret key, so an earlier database file may have been lost",
+        "refusing to create the log \(name), because the store \(path) may have lost an "
+          + "earlier copy of that log: the store's database file is newer than its secret key, "
+          + "so the file may have been deleted and created again",
         hints: [
-          "restore a backup to a new folder; starting the log again would "
-            + "fork it permanently if peers have its old blocks",
+          "restore a backup to a new folder; if peers still have blocks of the lost "
+            + "log, a new log with the same key would fork it permanently",
           "or fetch the log \(KeyIdentifier.encode(key)) with \(here: "hc-log replicate"), and then make it "
-            + "writable with \(here: "hc-log create --force"); if no peer has the log, run only the second command",
+            + "writable with \(here: "hc-log create --force"). Skip the fetch if no peer has the log",
           "or create a new store",
         ])
     }
@@ -60,7 +61,8 @@ extension ToolError {
       .localIO, "the database file \(path) is missing, but the store's secrets still exist",
       hints: [
         "restore a backup to a new folder: `registry-admin restore --as-writer`",
-        "without a backup, \(here: "registry-admin init") makes a node that fetches its old data from its peers",
+        "if you have no backup, run \(here: "registry-admin init"); the "
+          + "node will then fetch its old data from its peers",
       ])
   }
 

@@ -80,8 +80,8 @@ extension LogError: ToolErrorConvertible {
     case .blockNotAvailable(let index, _) where DamagedBlock.last?.index == index:
       ToolError(
         .integrity, "block \(index) is damaged: it does not match its hash",
-        hint: "if a node runs on this store, it fetches the block again; otherwise run "
-          + "\(here: "hc-log clear --damaged"), so that peers can send the block again")
+        hint: "a node that is running on this store fetches the block again by itself. If no node is running, "
+          + "remove the block with \(here: "hc-log clear --damaged"), so that peers can send it again")
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")

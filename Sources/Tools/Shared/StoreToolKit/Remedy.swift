@@ -34,8 +34,8 @@ public struct Remedy {
         + "\(here: "rpc-call delete-entry") while its node is running"
     }
     let name = namespace.map(SafeText.word) ?? "NAME"
-    return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the "
-      + "base; add the --apply and --view options that the base normally runs with"
+    return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the base; "
+      + "also pass the --apply and --view options that you normally use for this base"
   }
 
   /// The log's name as an argument. For several logs it is left out: without a name, the commands work on all logs.

@@ -107,8 +107,8 @@ package struct StartReader {
 extension ToolError {
   package static let startIsMissing = ToolError(
     .temporary,
-    "the early log entries are not in this store, and the signed state "
-      + "that replaces them has not been fetched completely",
+    "this store is not complete yet: it skips the early log entries and starts "
+      + "from a signed state, but has not fetched all of that state",
     hint: "a running node fetches the signed state from its peers; "
       + "\(here: "registry-admin status --wait-synced") waits for the node to finish")
 }

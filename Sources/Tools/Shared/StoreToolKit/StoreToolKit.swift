@@ -21,8 +21,8 @@ extension StoreLocation {
     }
     if create, let foreign = ToolError.foreignStore(path) {
       Messages.warning(
-        "\(foreign.message); this command uses a separate store in the same "
-          + "folder, which does not contain the Corestore's logs")
+        "\(foreign.message); this command uses a separate hypertools store in the "
+          + "same folder, and does not see the application's logs")
       for hint in foreign.hints { Messages.hint(hint) }
     }
     return try Corestore(

@@ -35,7 +35,7 @@ struct ColumnChoice {
     takeGivenType()
     if column.isInKey, !column.hasOtherThanText, !isUnique {
       (kind, spelling, example, warning) = (.string, ColumnSpelling(), nil, nil)
-      reason = "different cells would otherwise become the same key"
+      reason = "converting the cells could give different rows the same key"
     }
     if kind != .string { spelling.missing = column.missing.words }
     if [.int, .float64, .date].contains(kind), customs.separator != nil {
@@ -94,8 +94,8 @@ struct ColumnChoice {
     let (samples, count) = column.texts
     if column.kinds.isEmpty, let word = column.given.missing.first(where: column.missing.words.contains) {
       warning =
-        "the column contains only missing values, so it is read as text, and \(word) is "
-        + "kept as text; \(option("1,234.5")) reads the column as numbers"
+        "the column has no values that show its type, so it is read as text, and \(word) is stored as text, "
+        + "not as a missing value; to read the column as numbers, pass \(option("1,234.5"))"
     }
     guard let cell = samples.first ?? column.firstOther,
       column.kinds.count > 1 || column.choice != nil
@@ -106,7 +106,7 @@ struct ColumnChoice {
       !samples.contains(where: { $0.text.count > 40 || $0.text.contains(where: \.isNumber) })
     else { return }
     let options = samples.map { SurveyOptions.typed("missing", $0.text) }.joined(separator: " ")
-    warning = "the column is read as text, since \(cell); if such a cell means no value, add \(options)"
+    warning = "the column is read as text, because \(cell); if that text marks a missing value, pass \(options)"
   }
 
   private mutating func chooseNumber(_ customs: TableCustoms) {
@@ -133,7 +133,9 @@ struct ColumnChoice {
     let form = survey.spelling.rawValue
     if let cell = survey.objection {
       reason = "\(cell)"
-      if !survey.isWhole { warning = "the column is read as text, since \(cell); \(option(form)) reads it as numbers" }
+      if !survey.isWhole {
+        warning = "the column is read as text, because \(cell); to read the column as numbers, pass \(option(form))"
+      }
       return false
     }
     guard let (cell, value) = survey.marked else { return true }
@@ -141,7 +143,8 @@ struct ColumnChoice {
     if survey.versions != nil || namesVersion && !survey.isSpecial {
       reason =
         survey.versions.map { "\($0.0) and \($0.1) may be version numbers" } ?? "its name suggests version numbers"
-      warning = "the column is read as text, since \(reason ?? ""); \(option(form)) reads it as numbers"
+      warning =
+        "the column is read as text, because \(reason ?? ""); to read the column as numbers, pass \(option(form))"
       return false
     }
     let isCommaSeparated = customs.separator == UInt8(ascii: ",")

@@ -51,8 +51,8 @@ extension ColumnSpelling {
       guard date == nil, firstYear == nil else { throw FormError("expected a date, found the number \(cell)") }
       if 10_000..<10_000_000_000 ~= count || DateText.looksLikeYear(cell) {
         doubts.append(
-          "is a date, so the number in this cell is read as milliseconds "
-            + "after 1970-01-01, not as seconds, a day or a year")
+          "is a date, but this cell is a number, which is read as milliseconds "
+            + "since 1970-01-01 (not as seconds, a day or a year)")
       }
     }
     if let time = DateCell.isoTime(cell) { return time }

@@ -71,8 +71,8 @@ package struct LineSource: ~Copyable {
     guard !upperHalf.isEmpty, bytes.contains(where: { $0 > 127 }) else { return bytes }
     guard isLegacy || TextDecoder.invalidByte(in: bytes) != nil else {
       warning =
-        warning ?? "line \(number) is valid Unicode, so --encoding is ignored for that line; the "
-        + "option applies only from the first line that is not valid Unicode"
+        warning ?? "line \(number) is already valid Unicode, so it is not converted; conversion from the "
+        + "--encoding starts at the first line that is not valid Unicode"
       return bytes
     }
     isLegacy = true

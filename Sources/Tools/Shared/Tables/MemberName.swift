@@ -34,7 +34,7 @@ package struct MemberName {
     return switch meaning {
     case .member: nil
     case .slip(let field): "\(subject) is assumed to be a misspelling of \(field.name)"
-    case .repeats(let name): "\(subject) is ignored, because another \(kind) already gives the value of \(name)"
+    case .repeats(let name): "\(subject) is ignored, because it duplicates another \(kind): both set the field \(name)"
     case .unknown(let near): "\(subject) is ignored" + (near.map { "; did you mean \($0)?" } ?? "")
     }
   }

@@ -8,17 +8,19 @@ extension RequestField {
     let digits = cell.utf8.drop { !$0.isDigit && $0 != UInt8(ascii: ".") && $0 != UInt8(ascii: ",") }
     let hasZeros = digits.first == UInt8(ascii: "0") && digits.dropFirst().first?.isDigit == true
     var advice: String {
-      "pass \(SurveyOptions.typed("spelling", name + "=text")) when you add the table, to keep them"
+      "pass \(SurveyOptions.typed("spelling", name + "=text")) when you add the table, to keep such values"
     }
     func sameKey(_ text: String, _ number: Int) -> String {
       "is a number, so keys like \(text) and \(number) refer to the same record; \(advice) apart"
     }
-    if hasZeros { return isInKey ? sameKey("007", 7) : "is a number, so its leading zeros are lost; \(advice)" }
+    if hasZeros {
+      return isInKey ? sameKey("007", 7) : "is a number, so its leading zeros are lost; \(advice) unchanged"
+    }
     if !isWhole, cell.utf8.count > 17, let number = value.double,
       let reading = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? [])?.reading(spelling?.number ?? .point),
       NumberSurvey.isRounded(reading, to: number)
     {
-      return "has more digits than a number can store; \(advice)"
+      return "has more digits than a number can store; \(advice) unchanged"
     }
     guard isInKey, isWhole, !cell.utf8.allSatisfy(\.isDigit), value.integer != nil,
       let parts = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? []),

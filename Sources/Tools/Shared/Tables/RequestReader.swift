@@ -92,7 +92,9 @@ package struct RequestReader: ~Copyable {
       if let table = try TableReader(header: line, in: &source, fields: fields) {
         // A program that sorts a table may move its header.
         for above in seen.dropLast() where table.resemblesRow(above) {
-          warnings.append("line \(above.number) is ignored, because it comes before the header in line \(line.number)")
+          warnings.append(
+            "line \(above.number) is ignored, because it comes before the "
+              + "table's header, which is line \(line.number)")
         }
         warnings += table.warnings
         form = .table(table)

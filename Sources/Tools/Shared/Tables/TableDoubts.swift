@@ -32,8 +32,8 @@ struct TableDoubts {
     }
     if let lastLabel, ["total", "totals", "grand total"].contains(lastLabel.lowercased().prefix { $0 != ":" }) {
       found.append(
-        "the last row is labelled \(lastLabel) and looks like a sum, but is "
-          + "treated as a record; `sed '$d'` leaves it out")
+        "the last row is labelled \(lastLabel) and looks like a row of totals, but is treated "
+          + "as a record; to drop that row, pipe the table through `sed '$d'`")
     }
     return found
   }

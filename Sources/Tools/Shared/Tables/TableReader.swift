@@ -69,7 +69,7 @@ final class TableReader {
     if best.isShort {
       warnings.append(
         "the header has one cell fewer than the rows, so the first column is "
-          + "read as row names, as the language R writes them")
+          + "read as row names, as in tables exported from R")
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)
@@ -144,8 +144,8 @@ final class TableReader {
           let field = fields[row.cells.count - 1]
         {
           said.append(
-            "the last row has no line end: if the table was cut off, the value "
-              + "of \(field.name) in that row is incomplete")
+            "the last row does not end with a newline, so the table may have been cut off; "
+              + "check that the value of \(field.name) in that row is complete")
         }
         return RequestReader.Item(line: first.number, content: .success(request), remarks: said)
       } catch {

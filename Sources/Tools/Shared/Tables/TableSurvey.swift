@@ -155,8 +155,8 @@ package struct TableSurvey {
     for name in key where try column(name).keyCount != rowCount {
       throw ToolError(
         .usage,
-        "the column \(name) cannot be part of the key: a key column needs a "
-          + "text, a whole number or a date in every row")
+        "the column \(name) cannot be part of the key: a key column must "
+          + "contain text, a whole number or a date in every row")
     }
     // pandas and R number the rows of each file anew, so a later load would replace other records.
     let found = columns.filter { $0.isUnique && $0.keyCount == rowCount && (!$0.column.isUnnamed || $0.kind != .int) }
@@ -185,7 +185,7 @@ package struct TableSurvey {
       fields.insert(
         (
           ["name": .string(id), "type": "string", "required": true, "fill": "id"],
-          "string; the key, generated for each put, so a second load duplicates the rows"
+          "string; a key generated for each put, so loading twice duplicates the rows"
         ), at: 0)
     }
     let json: JSON = [

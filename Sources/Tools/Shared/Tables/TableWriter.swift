@@ -25,8 +25,8 @@ package final class TableWriter {
       let text = field.cell.cell(value)
       if text.utf8.contains(13), warned.insert(field.name).inserted {
         Messages.warning(
-          "the field \(field.name) contains carriage returns, which become line "
-            + "feeds when the CSV is loaded; JSON keeps them")
+          "the field \(field.name) contains carriage returns, which become line feeds when this "
+            + "CSV is loaded again; to keep the values unchanged, use JSON output")
       }
       return value.double == nil ? quoted(text) : field.spelling?.cell(text, field.cell) ?? text
     }

@@ -10,8 +10,8 @@ package struct BaseOptions: ParsableArguments {
   @Option(
     name: .customLong("system"),
     help: ArgumentHelp(
-      "With --base: verify data starting from this system key. By default, "
-        + "verification starts from the node that created the database.",
+      "With --base: trust this system key, and verify the data against it. By "
+        + "default, trust starts at the node that created the database.",
       valueName: "key"))
   package var system: KeyArgument?
 

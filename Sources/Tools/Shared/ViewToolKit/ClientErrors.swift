@@ -34,7 +34,8 @@ extension NodeClient.Refusal: ToolErrorConvertible {
       ToolError(
         .incompatible, "\(place) does not support the method \(method)",
         hint:
-          "model versions require a node of release 0.2.0 or later, called at the address where it listens for peers")
+          "model versions require a node of release 0.2.0 or later; connect to "
+          + "the address at which that node listens for peers")
     case .noDrives:
       ToolError(
         .refused, "\(place) stores no model files, because it runs without --drives",

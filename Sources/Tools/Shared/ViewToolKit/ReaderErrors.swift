@@ -16,8 +16,9 @@ extension ReadFailure: ToolErrorConvertible {
       ToolError(
         .temporary, "the data of the nodes is older than the data that this machine read earlier: \(found)",
         hints: [
-          "the nodes may be catching up; name another node, or try again",
-          "pass --at LENGTH to read an older state, or remove \(ToolEnvironment.path(key) ?? "") to accept any state",
+          "the nodes may still be catching up; read from another node, or try again",
+          "pass --at LENGTH to read an older state, or delete "
+            + "\(ToolEnvironment.path(key) ?? "") to make this machine forget what it read earlier",
         ] + hints)
     }
     return switch self {
@@ -31,22 +32,24 @@ extension ReadFailure: ToolErrorConvertible {
     case .noChain(let key):
       ToolError(
         .integrity,
-        "cannot verify the data of the nodes: they sent no chain of proofs "
-          + "that leads from the key \(text(key)) to their data",
+        "cannot verify the nodes' data: the nodes sent no proof that their data belongs to the key \(text(key))",
         hints: ["the nodes may belong to another registry", checkpoint])
     case .otherHistory:
       ToolError(
-        .integrity, "the state of the nodes does not continue the history that this machine has read before",
-        hints: ["the indexers were replaced by force, or somebody has the secret key of a former indexer", checkpoint])
+        .integrity, "the nodes now have a different history from the one that this machine read earlier",
+        hints: [
+          "either an operator forced a replacement of the indexers, or "
+            + "somebody is using the secret key of a former indexer", checkpoint,
+        ])
     case .olderView(let key, let length, let seen):
-      older(key, "their view has \(length) blocks, but \(seen) were seen earlier")
+      older(key, "the nodes' view has \(length) blocks, but the view had \(seen) blocks at the earlier read")
     case .olderIndexers(let key, let wereForced):
       older(
-        key, "they do not know of the latest change of indexers",
+        key, "the nodes have not seen the latest change of indexers",
         wereForced
           ? [
-            "if your earlier read was from a restored test cluster, read once "
-              + "with --system KEY to switch back to these nodes", checkpoint,
+            "if this machine last read from a test cluster that was restored from a backup, "
+              + "pass --system KEY once to trust the original nodes again", checkpoint,
           ]
           : [])
     case .foreignCheckpoint(let key):
@@ -57,11 +60,11 @@ extension ReadFailure: ToolErrorConvertible {
         hint: "choose a view with --view KEY")
     case .noIndexer(let nodes):
       ToolError(
-        .temporary, "no node that answers is an indexer of the registry",
-        hint: "to trust a node that is not an indexer, give its address with its key: "
+        .temporary, "none of the nodes that answered is an indexer of the registry",
+        hint: "to trust a node that is not an indexer, specify that node as KEY@ADDRESS: "
           + "\(nodes.map(\.description).joined(separator: " "))")
     case .unknownIndexers(let key):
-      ToolError(.temporary, "the nodes do not know the indexers of the view \(text(key)) yet")
+      ToolError(.temporary, "the nodes do not know yet which indexers sign the view \(text(key))")
     case .noBlocks(let key, let claims):
       ToolError(
         .temporary, "no peer has blocks of the view \(text(key))",
@@ -84,12 +87,15 @@ extension ReadFailure: ToolErrorConvertible {
 
 extension ProofFile.Failure: ToolErrorConvertible {
   package var toolError: ToolError {
-    let copying = "--save-proof makes a proof; the file is binary, so copy it unchanged"
+    let copying = "create a proof with --save-proof; a proof is a binary file, so do not edit or convert it"
     return switch self {
     case .noChain:
       ToolError(
-        .temporary, "the node cannot prove its state, because it lacks the chain of proofs that starts at the base key",
-        hint: "a running node fetches that chain from its peers; or ask another node with --base KEY --peer ADDRESS")
+        .temporary,
+        "the node cannot make a proof, because it lacks the chain (the "
+          + "signed record of each change of the indexers)",
+        hint: "wait until the running node has fetched the chain from its peers, or "
+          + "ask another node with --base KEY --peer ADDRESS")
     case .unprovable: ToolError(.usage, "--save-proof needs a base that has one view, and is not encrypted")
     case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path):
@@ -100,7 +106,8 @@ extension ProofFile.Failure: ToolErrorConvertible {
       ToolError(
         .integrity, "\(path) is not a proof for the registry \(KeyIdentifier.encode(base))",
         hint:
-          "the proof may belong to another registry, be damaged, or require the --system key with which it was saved")
+          "the proof may be damaged, or belong to another registry; if it was "
+          + "saved with --system KEY, pass the same key now")
     case .otherQuestion(let path):
       ToolError(
         .integrity, "the proof \(path) does not cover this query",
@@ -119,8 +126,8 @@ extension BaseView.Unclear: ToolErrorConvertible {
       .usage, problem,
       hints: [
         "the \(views.count == 1 ? "only view is" : "views are") " + list.joined(separator: ", "),
-        "choose a view with --view-name NAME, using the name that the "
-          + "application passes to store.get in its open function"
+        "choose a view with --view-name NAME, where NAME is what the Node.js "
+          + "application passes to store.get() in its open() function"
           + (isEncrypted ? "" : "; or pass --view KEY instead of --base"),
       ])
   }
@@ -132,8 +139,8 @@ extension ReplacedView: ToolErrorConvertible {
     let check =
       teller.map {
         [
-          "only the peer \($0) reports the new view key; if you do not trust that "
-            + "peer, ask an operator of the registry for the key"
+          "the new view key comes only from the peer \($0); if you do not trust "
+            + "that peer, ask an operator of the registry for the key"
         ]
       }
       ?? []

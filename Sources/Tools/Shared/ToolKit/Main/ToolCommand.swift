@@ -16,8 +16,8 @@ extension ToolCommand {
         if let flaw = TimeScale.flaw {
           throw ToolError(
             .usage, flaw,
-            hint: "HYPERTOOLS_TIME_SCALE is a factor for the long timers of "
-              + "hypertools: 0.5 halves them, and 2 doubles them"
+            hint: "HYPERTOOLS_TIME_SCALE multiplies the durations of hypertools' "
+              + "long-running timers: 0.5 halves them, and 2 doubles them"
           )
         }
         try OutputGuard.checkStandardOutput()

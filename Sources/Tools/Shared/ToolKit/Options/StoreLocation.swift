@@ -20,8 +20,8 @@ public struct StoreLocation: ParsableArguments {
   @Option(
     name: .customLong("sync"),
     help: ArgumentHelp(
-      "With full, a commit waits until its data is on disk; with normal, it "
-        + "does not wait (default: $HYPERTOOLS_SYNC, else full).",
+      "Whether each commit waits until its data is on disk: \"full\" waits, and "
+        + "\"normal\" does not (default: $HYPERTOOLS_SYNC, else full).",
       valueName: "how"))
   package var sync: Sync?
 

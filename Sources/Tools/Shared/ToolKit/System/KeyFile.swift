@@ -59,7 +59,7 @@ public enum KeyFile {
     guard let pair = KeyPair(secretKey: key) else {
       throw ToolError(
         .usage, "\(path) holds no secret key",
-        hint: "a key is 128 hex digits or 64 bytes; the second half is the public key")
+        hint: "a secret key is 128 hex digits or 64 bytes, and its second half must be the matching public key")
     }
     return pair
   }

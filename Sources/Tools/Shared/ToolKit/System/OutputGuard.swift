@@ -94,11 +94,12 @@ public enum OutputGuard {
 
   private static func onlyCopyError(_ name: String) -> ToolError {
     ToolError(
-      .refused, "\(name) was imported into a drive with --in-place, and may be the only copy of that drive's file",
+      .refused,
+      "refusing to write to \(name): a drive imported this file with --in-place, and may have no other copy of it",
       hints: [
         "write to another path, or first copy the file into the store with "
           + "\(here: "hc-drive import FOLDER DRIVE") without --in-place",
-        "\(here: "hc-drive free DRIVE") deletes files that only earlier versions use",
+        "\(here: "hc-drive free DRIVE") deletes the files that only earlier versions of the drive use",
       ])
   }
 
@@ -113,6 +114,7 @@ public enum OutputGuard {
       .refused,
       "refusing to write to \(name), because it is an internal file of "
         + "\(store.map { "the store \($0)" } ?? "a store")",
-      hint: "write to another file; if you really want to replace the store's file, use `mv` afterwards")
+      hint: "write to another file; if you really want to replace the store's "
+        + "file, then move the new file over it with `mv`")
   }
 }

@@ -8,7 +8,8 @@ public struct DHTOptions: ParsableArguments {
   @Option(
     name: .customLong("dht"),
     help: ArgumentHelp(
-      "The DHT in which peers find each other: HOST:PORT of its nodes, public, or none (default: $HYPERTOOLS_DHT, else none).",
+      "The DHT in which peers find each other: \"public\", \"none\", or the "
+        + "HOST:PORT of DHT nodes (default: $HYPERTOOLS_DHT, else none).",
       valueName: "nodes"))
   var choice: DHTChoice?
 

@@ -40,7 +40,7 @@ extension ToolError {
   package static func notAnnounced(_ log: Fixed32, option: String) -> ToolError {
     ToolError(
       .temporary, "no peer announces the log \(KeyIdentifier.encode(log)) in the DHT",
-      hint: "the nodes of a registry announce its base key and its view key; to "
-        + "connect to a node directly, pass \(option) KEY")
+      hint: "a registry is announced only under its base key and its view key; to connect "
+        + "to one node directly, pass \(option) with that node's key")
   }
 }
