@@ -27,10 +27,11 @@ extension Drive {
     } else if !lost.isEmpty {
       Messages.hint(
         isOwn
-          ? "if the files were only moved or touched, "
-            + "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the store use them again"
-          : "if the files were only moved or touched, \(here: "hc-drive get --in-place DRIVE -o FOLDER") "
-            + "makes the store use them again; add --peer to fetch the remaining files")
+          ? "if the files were only moved or have new timestamps, run "
+            + "\(here: "hc-drive import --in-place FOLDER DRIVE") so that the store uses them again"
+          : "if the files were only moved or have new timestamps, run "
+            + "\(here: "hc-drive get --in-place DRIVE -o FOLDER") so that the store uses them "
+            + "again; add --peer to download any files that are missing or changed")
     }
   }
 }
@@ -47,7 +48,8 @@ extension OpenDrive {
   func allowsInPlace(_ location: StoreLocation) throws -> Bool {
     guard try Pins(of: drive.log, in: store, directory: location.resolve().path).isHolder else { return true }
     Messages.note(
-      "--in-place has no effect, because the node of this store must keep its own copy of the drive's versions")
+      "--in-place has no effect: the files are copied into the store, because "
+        + "other nodes rely on this node to keep a copy of them")
     return false
   }
 

@@ -29,12 +29,14 @@ extension OpenDrive {
     if try store.mayLackOwnBlocks(), let version = try drive.lastVersionWithContents() {
       throw ToolError(
         .refused,
-        "cannot write to the drive \(text): this store lacks the contents of the drive's newest files, "
-          + "so a write would fork the drive's history and ruin the drive permanently",
+        "cannot write to the drive \(text): this store lacks the contents of the drive's newest files; a write "
+          + "would conflict with the copies that peers may hold, and ruin the drive permanently",
         hints: [
-          "to make the drive writable again, run `\(fetching)` with a peer that has read the drive's newest files",
-          "if no peer has those contents, `hc-log truncate\(guardian.option) "
-            + "\(try guardian.word(for: drive.log)) \(version)` drops the versions that need them",
+          "to make the drive writable again, run `\(fetching)`, naming a peer "
+            + "that has downloaded the drive's newest files",
+          "if no peer has the newest files, `hc-log truncate\(guardian.option) "
+            + "\(try guardian.word(for: drive.log)) \(version)` returns the drive to the last version before those "
+            + "files were written",
         ])
     }
     try store.endDoubt(about: drive.contents())

@@ -54,8 +54,8 @@ struct OpenDrive {
     let pinned = ignoresPin || version != nil ? nil : model?.pinned
     if version != nil, let pinned = model?.pinned {
       Messages.warning(
-        "the files are not checked against the signed version \(pinned.text), because "
-          + "--at selects a version of the underlying drive instead")
+        "the files are not checked against the model's signed version \(pinned.text), "
+          + "because --at selects a version of the drive, not of the model")
     }
     let searches = try peers?.searches(for: reference) == true || peers?.searchesLostEnd(of: key, options) == true
     let member =
@@ -78,7 +78,8 @@ struct OpenDrive {
         ?? ToolError(
           .negative, "the store does not have the drive \(reference.text)",
           hint:
-            "\(here: "hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))") fetches it; --dht NODES finds peers"
+            "\(here: "hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))") fetches "
+            + "it from a peer; to find peers through a DHT, pass --dht NODES"
         )
     }
     (text, lock, self.model) = (reference.text, nil, model)
@@ -152,8 +153,8 @@ struct OpenDrive {
     if let fork = reference.fork, fork != drive.log.fork {
       throw ToolError(
         .negative,
-        "the pear:// link is for fork \(fork) of the drive, but this store has fork "
-          + "\(drive.log.fork); each truncation of a drive starts a new fork")
+        "the pear:// link refers to a different history of the drive: the link is for fork \(fork), but "
+          + "this store has fork \(drive.log.fork) (each truncation starts a new fork)")
     }
     guard let version = version ?? reference.version else { return drive }
     guard version <= drive.version else {

@@ -13,7 +13,7 @@ struct ConfirmCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("all"), help: "Confirm all logs of the store, and also any logs that you create in it later.")
+  @Flag(name: .customLong("all"), help: "Allow writes to all logs of the store, including logs that you create later.")
   var all = false
 
   @Argument(help: "The logs to confirm, by name or key. Without any, list the logs that need confirmation.")

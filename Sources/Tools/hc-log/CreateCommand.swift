@@ -15,8 +15,8 @@ struct CreateCommand: ParsableCommand {
   @Flag(
     name: .customLong("force"),
     help: """
-      Create the log even if the store's file store.db was lost, so that the new log may reuse the key of a \
-      lost log. This is safe only if no peer has more blocks of the lost log than this store.
+      Create the log even if the store has lost its file store.db. The new log gets the same key as any lost \
+      log with the same name, so use this only if no peer has blocks of that log that this store lacks.
       """
   )
   var isForced = false

@@ -39,8 +39,8 @@ struct DamageRemoval {
     guard lost.isEmpty else {
       throw ToolError(
         .integrity,
-        "cannot repair \(lost.joined(separator: ", ")): the head (length and tree "
-          + "hash) does not match its signature, and was left unchanged",
+        "cannot repair \(lost.joined(separator: ", ")): the log's signature "
+          + "does not match its stored length and tree hash",
         hint: "restore a backup")
     }
   }
@@ -65,7 +65,7 @@ struct DamageRemoval {
     for draft in repair.lostDrafts {
       parts.append(
         "\(isDryRun ? "would delete" : "deleted") the damaged draft "
-          + "\(SafeText.message(draft)) (a draft holds unsigned blocks, and the node rebuilds it)"
+          + "\(SafeText.message(draft)) (unsigned blocks that the node rebuilds)"
       )
     }
     return parts.isEmpty ? "nothing is damaged" : parts.joined(separator: "; ")

@@ -80,7 +80,9 @@ struct InfoCommand: ParsableCommand {
     let signature = head.signature.map { Hex.encode($0) } ?? "none"
     table.add(cells: ["signature", .init(signature, brief: BriefText.cut(signature, to: 64))])
     table.add("writable here", canWrite ? "yes" : "no")
-    if log.isFrozen { table.add(cells: ["frozen", .init("two conflicting signatures were seen", tone: .problem)]) }
+    if log.isFrozen {
+      table.add(cells: ["frozen", .init("the writer signed two conflicting histories", tone: .problem)])
+    }
     if let manifest = log.manifest {
       table.add(
         "manifest", "version \(manifest.version), \(manifest.quorum) of \(counted(manifest.signers.count, "signer"))")

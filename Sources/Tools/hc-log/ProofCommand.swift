@@ -57,7 +57,9 @@ struct ProofCommand: ParsableCommand {
       let log = try reference.orMember(at: location) { try $0.find(in: store) }
       guard log.manifest?.signers.count == 1 else {
         throw ToolError(
-          .refused, "cannot make a proof: the log must have exactly one signer, and that signer must be known here")
+          .refused,
+          "cannot make a proof: either the log does not have exactly one signer, or "
+            + "this store lacks the manifest that names the signer")
       }
       // Read the block first, since its error says why it is missing.
       _ = try log.block(at: index)
@@ -99,7 +101,7 @@ struct ProofCommand: ParsableCommand {
     }
     // The other members must agree with the proof.
     if let seq = value["seq"]?.unsigned, seq != block.index {
-      throw bad("it proves block \(block.index), but its field seq says block \(seq)")
+      throw bad("it proves block \(block.index), but its field \"seq\" says block \(seq)")
     }
     guard options.json else {
       try output.writeData(block.value, force: binary, hint: "or print it as text with --json")

@@ -62,8 +62,8 @@ struct TruncateCommand: ParsableCommand {
     try output.flush()
     if length == 0, before > 0 {
       Messages.hint(
-        "peers keep their old copies of the log until you append a block, "
-          + "because they cannot verify a truncation to length 0")
+        "peers cannot verify a truncation to length 0, so they keep their old "
+          + "copies of the log until you append a new block")
     }
   }
 }

@@ -40,7 +40,9 @@ struct VerifyCommand: ParsableCommand {
           Messages.error("\(name): more problems were found; only the first 10 are shown")
         }
         if log.isFrozen {
-          Messages.error("\(name): the log is frozen, because its writer has signed two conflicting histories")
+          Messages.error(
+            "\(name): the log is frozen (it accepts no more blocks), because "
+              + "its writer has signed two conflicting histories")
         }
       }
     }
@@ -50,8 +52,9 @@ struct VerifyCommand: ParsableCommand {
       throw ToolError(
         .integrity,
         "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "has" : "have") two conflicting histories",
-        hint: "the log's writer ran on two copies of its store; if that writer is a node, give it an empty store, "
-          + "then run `registry-admin rotate` at another member to replace the node's old key")
+        hint: "the log was written from two copies of the same store. If the store belongs to a node, give that "
+          + "node an empty store, then run `registry-admin rotate` at another member to replace the node's old "
+          + "key")
     }
     throw ToolError(
       .integrity, "\(bad.count) of \(counted(logs.count, "log")) \(bad.count == 1 ? "is" : "are") damaged",

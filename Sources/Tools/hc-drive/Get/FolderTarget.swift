@@ -59,7 +59,7 @@ final class FolderTarget {
     throw ToolError(
       .refused, "\(file) cannot be written: \(next) is not a folder in \(path)",
       hint: "remove the link or file that has that name"
-        + (deletes ? "" : ", or pass --delete if it is not in the drive"))
+        + (deletes ? "" : ", or pass --delete if the drive does not contain that link or file"))
   }
 
   /// Opens a folder, or else the nearest one above it that is there.

@@ -85,8 +85,8 @@ struct FolderImport: ContentKeeper {
       guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
       throw ToolError(
         .integrity,
-        "the file \(reader.path) may be corrupt: its contents differ from the "
-          + "imported file, although its size and timestamps are unchanged",
+        "the file \(reader.path) may be corrupt: its contents have changed since it "
+          + "was imported, although its size and timestamps have not",
         hint: "replace the file with a good copy, or run `touch` on the file to import its current contents")
     }
     guard !isRight, let contents else { return true }
@@ -165,7 +165,8 @@ struct FolderImport: ContentKeeper {
     try DiskSpace.require(
       large + small - min(small, contents.unlisted.byteCount()), in: folder.store,
       hints: [spaceHint()].compactMap(\.self) + [
-        "\(here: "hc-drive free DRIVE") frees the space that only earlier versions or interrupted imports use"
+        "\(here: "hc-drive free DRIVE") frees space by deleting data that belongs "
+          + "only to earlier versions or to interrupted imports"
           + (inPlace ? "" : "; with --in-place, files of 64 MiB or more need no copy in the store")
       ])
   }

@@ -29,7 +29,10 @@ final class MirrorFolder: Sendable {
     // Root must not write and delete where the store's owner can put links.
     if stat(place[0], &status) != 0 || status.st_uid != geteuid() {
       guard let home = System.environment("HOME") else {
-        throw ToolError(.usage, "no place for the download: the store belongs to another user, and HOME is not set")
+        throw ToolError(
+          .usage,
+          "no folder is available for the download: the store belongs to another "
+            + "user, and ~/.cache cannot be used because HOME is not set")
       }
       place = [home, ".cache", "hypertools"]
     }
@@ -66,8 +69,8 @@ final class MirrorFolder: Sendable {
     if let spare = Room.spare(root), needed > spare {
       throw ToolError(
         .localIO,
-        "not enough disk space in \(root): the files need "
-          + "\(sizeText(needed)), but only \(sizeText(spare)) can be used",
+        "not enough disk space in \(root): the files need \(sizeText(needed)), but only "
+          + "\(sizeText(spare)) is available after reserving space for the database",
         hint: "free some space, or leave files out with --exclude")
     }
     var progress = Progress(

@@ -36,7 +36,8 @@ struct FoundModel {
     }
     guard pinned == nil else { return }
     Messages.warning(
-      "the model \(name) has no published version, so the owner of its drive can change its files at any time")
+      "the model \(name) has no published version, so its files are not fixed: the "
+        + "owner of the model's drive can change them at any time")
   }
 }
 
@@ -102,7 +103,10 @@ struct ModelLookup {
     {
       return try ask(asked, over: nodes)
     }
-    if isOld { Messages.warning("the node of this store is not running, so the model's branches may be stale") }
+    if isOld {
+      Messages.warning(
+        "the model's branches may be out of date, because this store gets no updates while its node is not running")
+    }
     let removed = (try? member.current { try $0.members().filter(\.member.isRemoved).map(\.key) }) ?? []
     return try require(in: registry, ignoring: removed + [member.node.localKey].compactMap(\.self))
   }
@@ -157,7 +161,7 @@ struct ModelLookup {
     guard revision == nil else { throw try registry.noVersions(name) }
     if signed == nil {
       Messages.warning(
-        "a majority of the indexers has not signed the entry \(name) yet, so this answer relies on a single node")
+        "the entry \(name) is not yet signed by a majority of the indexers, so this answer relies on a single node")
     } else if unsigned?.driveKey != entry.driveKey {
       registry.warnIfBehind()
     }
@@ -216,7 +220,7 @@ struct ModelLookup {
         .temporary,
         "cannot look up the drive of \(text) at \(client.place): "
           + "\((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
-        hint: "--peer must be a node of the registry, that is, a server that runs `rpc-serve`")
+        hint: "check that --peer names a node of the registry (a server that runs `rpc-serve`)")
     }
   }
 }

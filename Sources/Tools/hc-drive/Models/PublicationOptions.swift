@@ -22,7 +22,7 @@ struct PublicationOptions: ParsableArguments {
     name: .customLong("tag"), help: ArgumentHelp("Give the version a permanent tag; repeatable.", valueName: "name"))
   var tags: [String] = []
 
-  @Option(name: .customLong("branch"), help: ArgumentHelp("The branch to move to the version.", valueName: "name"))
+  @Option(name: .customLong("branch"), help: ArgumentHelp("Make this branch point to the version.", valueName: "name"))
   var branch = ModelOperation.main
 
   @Option(

@@ -51,15 +51,19 @@ struct Suspects {
       Messages.warning(
         "these files may contain secrets, and every reader of the model can download them: \(list(secrets))")
       Messages.hint(
-        "publish again with --exclude \(SafeText.word(first.nameText)), and remove this version "
-          + "with \(here: "hc-drive delete"); or silence this warning with --include"
+        "to withdraw the files, publish again with --exclude \(SafeText.word(first.nameText)), "
+          + "and remove this version with \(here: "hc-drive delete"); if you meant to publish them, "
+          + "pass --include for each file to silence this warning"
       )
     }
     if !ignored.isEmpty {
-      Messages.warning("these files match a .gitignore, but are published for every reader: \(list(ignored))")
+      Messages.warning(
+        "these files match a .gitignore, but are published anyway, and every "
+          + "reader of the model can download them: \(list(ignored))")
       Messages.hint(
-        "publish again with --exclude, and remove this version with "
-          + "\(here: "hc-drive delete"); or silence this warning with --include for each file")
+        "to withdraw the files, publish again with --exclude, and remove this version with "
+          + "\(here: "hc-drive delete"); if you meant to publish them, pass --include for each file to silence "
+          + "this warning")
     }
     if !large.isEmpty {
       Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")

@@ -65,8 +65,8 @@ struct VersionCheck {
     do { return try body() } catch let mismatch as VersionMismatch {
       throw ToolError(
         .integrity, "the drive's files do not match the signed version \(pinned.text): \(mismatch)",
-        hint: "the drive's owner may have rewritten the drive; to fetch the version "
-          + "from the nodes, pass --store with a new, empty folder")
+        hint: "the drive's owner may have rewritten the drive; to download the signed version from the nodes "
+          + "instead of using this store's copy, pass --store with a new, empty folder")
     }
   }
 }

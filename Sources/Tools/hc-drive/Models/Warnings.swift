@@ -8,7 +8,8 @@ extension SignedRegistry {
   func warnIfBehind() {
     if isBehind {
       Messages.warning(
-        "the node's newest changes are left out, because a majority of the indexers has not signed them yet")
+        "this answer may be out of date: it omits the node's newest changes, "
+          + "which are not yet signed by a majority of the indexers")
     }
   }
 

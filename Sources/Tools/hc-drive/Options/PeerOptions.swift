@@ -30,7 +30,7 @@ struct PeerOptions: ParsableArguments {
 
   @Option(
     name: .customLong("view"),
-    help: ArgumentHelp("Read models only from the registry whose view has this key.", valueName: "key"))
+    help: ArgumentHelp("The key of the registry's view. Models are read only from that registry.", valueName: "key"))
   var view: KeyArgument?
 
   @OptionGroup var registry: BaseOptions
@@ -44,7 +44,8 @@ struct PeerOptions: ParsableArguments {
 
   func validate() throws {
     if registry.base != nil, view != nil {
-      throw ValidationError("--view cannot be used with --base, which determines the view automatically")
+      throw ValidationError(
+        "--view cannot be used with --base, because the view's key is found automatically from the base key")
     }
     guard registry.base == nil else { return }
     try ServerArgument.requireKeys(peers, option: "--peer")
@@ -84,7 +85,8 @@ struct PeerOptions: ParsableArguments {
       return try unlessAbsent { try location.open(isReadOnly: true).keyPair(named: "replicate") }
     } catch {
       let cause = (error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)"
-      Messages.warning("cannot read the key that identifies this store to peers, so connecting without it: \(cause)")
+      Messages.warning(
+        "connecting to peers without identifying this store, because the store's key cannot be read: \(cause)")
       return nil
     }
   }

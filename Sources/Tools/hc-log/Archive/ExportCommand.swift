@@ -79,8 +79,8 @@ struct ExportCommand: ParsableCommand {
         let unproven = try export.unprovenBlockCount()
         if unproven > 0 {
           Messages.warning(
-            "the archive leaves out \(counted(unproven, "stored block")) of the log \(name), because an "
-              + "archive holds only blocks that can be verified with the log's latest signature")
+            "the archive leaves out \(counted(unproven, "stored block")) of the log \(name) "
+              + "that this store cannot verify against the log's latest signature")
           Messages.hint("\(here: "registry-admin backup") copies the whole store, including those blocks")
         }
         let missing = export.head.tree.length - min(export.head.tree.length, UInt64(blocks + unproven))

@@ -88,8 +88,8 @@ final class BlockWriter {
     guard !hasWarned else { return }
     hasWarned = true
     Messages.warning(
-      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), so it looks "
-        + "like several blocks in the output; this warning is not repeated for later blocks")
+      "block \(index) of \(source.text) contains a \(end == 0 ? "NUL byte" : "line feed"), which also "
+        + "separates blocks in the output, so it looks like several blocks (this warning is shown only once)")
     Messages.hint("use --length-prefixed or --json to keep the blocks apart")
   }
 }

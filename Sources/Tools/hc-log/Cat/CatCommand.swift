@@ -35,7 +35,10 @@ struct CatCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("writers"),
-    help: "Print the logs of all writers of a base: the base of the given log, or by default the store's database.")
+    help: """
+      Print the logs of all writers of the store's database. If you name a \
+      log, use the base that contains that log instead.
+      """)
   var writers = false
 
   @Option(

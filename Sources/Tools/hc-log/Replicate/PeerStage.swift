@@ -13,8 +13,8 @@ struct PeerStage: ParsableArguments {
     name: .customLong("base"),
     help:
       """
-      With --live: run as the \"peers\" stage of a node, which exchanges logs \
-      with other nodes. The options below require --base.
+      With --live: exchange logs with other nodes, as the \"peers\" stage \
+      of a node. The options below require --base.
       """)
   var isChosen = false
 

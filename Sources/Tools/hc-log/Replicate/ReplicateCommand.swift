@@ -57,7 +57,7 @@ struct ReplicateCommand: ParsableCommand {
     help: ArgumentHelp("Admit only peers with this key; repeatable.", valueName: "key"))
   var allow: [KeyArgument] = []
 
-  @Flag(name: .customLong("ephemeral"), help: "Identify to peers with a temporary key instead of the store's key.")
+  @Flag(name: .customLong("ephemeral"), help: "Connect to peers with a temporary key instead of the store's key.")
   var ephemeral = false
 
   @Option(
@@ -81,7 +81,10 @@ struct ReplicateCommand: ParsableCommand {
 
   @Argument(
     help:
-      "The logs, by name or key; a key may be that of a log that is not stored yet (default: all logs of the store).")
+      """
+      The logs, by name or key (default: all logs of the store). To fetch a \
+      log that is not in the store yet, give its key.
+      """)
   var log: [LogReference] = []
 
   func validate() throws {

@@ -27,8 +27,8 @@ final class RuleProgram {
           guard offer.mode == .base else {
             throw ToolError(
               .usage,
-              "`hdb-view apply --answer` works only as the apply program of "
-                + "`ab-linearize follow`, not with a classic Autobase")
+              "`hdb-view apply --answer` does not support a classic Autobase; "
+                + "use it only with `ab-linearize follow --apply`")
           }
           try send(.hello(ApplyHello(views: codec.views)))
         case .batch(let batch): try send(.answer(ApplyAnswer(id: batch.id, results: results(batch))))
@@ -39,7 +39,9 @@ final class RuleProgram {
   }
 
   private func results(_ batch: ApplyBatch) throws -> [ApplyResult] {
-    guard let state = batch.views.first else { throw Self.misfit("received a batch without a view") }
+    guard let state = batch.views.first else {
+      throw Self.misfit("received a batch of log entries that names no view to apply them to")
+    }
     log.begin(state, isResuming: batch.isResuming)
     var results: [ApplyResult] = []
     do { for node in batch.nodes { results.append(try result(node)) } } catch let reason as CannotApply {
@@ -85,7 +87,7 @@ final class RuleProgram {
   private func block(at index: UInt64) throws -> [UInt8]? {
     try send(.get(ApplyGet(index: index)))
     guard case .block(let answer) = try request(), answer.index == index else {
-      throw Self.misfit("the request for block \(index) was not answered")
+      throw Self.misfit("this command requested block \(index) of the view, but received a different message")
     }
     return answer.blocks.first
   }

@@ -77,8 +77,7 @@ final class ViewBuilder {
     (hasOldEnd, earlier) = (isBroken, ahead.last ?? state)
     guard isBroken else { return }
     Messages.warning(
-      "another tool has truncated or cleared blocks of the log \(name), so "
-        + "the view is rebuilt from the first log entry")
+      "rebuilding the view from the start, because another tool has deleted blocks from the view's log \(name)")
   }
 
   private static func hasAllAfterCut(_ log: Hypercore) -> Bool {
@@ -122,9 +121,11 @@ final class ViewBuilder {
       node.seq > 1 || node.heads.contains(where: { $0.key != node.core })
     {
       throw ToolError(
-        .integrity, "the input lacks the first log entries of the base, and has no signed state to start from instead",
-        hint: "produce the input with `ab-linearize order` from this version of "
-          + "hypertools, on a store that holds a complete signed state")
+        .integrity,
+        "the input is incomplete: it begins with neither the first log entries "
+          + "of the base nor a signed state that replaces them",
+        hint: "produce the input with this version of `ab-linearize order`, and "
+          + "use a store that holds a complete signed state")
     }
     let place = position ?? 0
     if let index = node.index, index != place {
@@ -181,7 +182,8 @@ final class ViewBuilder {
     if let node = waiting.first {
       throw ToolError(
         .integrity,
-        "the input ends in the middle of an atomic batch, which begins at block \(node.seq) of a writer's log",
+        "the input is incomplete: it ends within a group of log entries that must be applied "
+          + "together (the group begins at block \(node.seq) of its writer's log)",
         hint: "check whether the previous command in the pipe failed")
     }
   }
@@ -215,8 +217,8 @@ final class ViewBuilder {
     guard ahead.first?.nodes != 0 else {
       throw ToolError(
         .usage,
-        "cannot continue the view in the log \(logName): the view was started from a signed "
-          + "state, but the input omits that state and begins at place \(index)",
+        "cannot update the view in the log \(logName): the input begins at place \(index), but "
+          + "must begin with the signed state from which the view was built",
         hint: "pipe in the whole output of `ab-linearize order`")
     }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
@@ -226,8 +228,8 @@ final class ViewBuilder {
         : "the view was built from \(counted(ahead.last?.nodes ?? 0, "log entry", "log entries"))"
       throw ToolError(
         .usage,
-        "cannot continue the view from place \(index), where the input begins, "
-          + "because no state of the view was saved at that place",
+        "cannot update the view: the input begins at place \(index), but the view "
+          + "has no saved state from which to resume at that place",
         hint: "\(held); pipe in the whole output of `ab-linearize order`, from the first log entry")
     }
     state = found
@@ -256,7 +258,8 @@ final class ViewBuilder {
   }
 
   private func warnOfOtherBase() {
-    Messages.warning("replacing the contents of the log \(logName), which was built from a different base")
+    Messages.warning(
+      "overwriting the log \(logName), because the view in that log was built from a different base than the input")
   }
 
   /// Changes the log and the state together, or neither.
