@@ -11,12 +11,16 @@ extension ViewError: ToolErrorConvertible {
     switch self {
     case .incompleteBatch(let key, let sequence):
       ToolError(
-        .temporary, "the batch that contains block \(sequence) of the log \(name(key)) is incomplete",
-        hint: "\(here: "hc-log replicate") fetches the rest of the batch from peers")
+        .temporary,
+        "block \(sequence) of the log \(name(key)) was appended in a batch with "
+          + "other blocks, and some of those blocks are missing",
+        hint: "\(here: "hc-log replicate") fetches the missing blocks from peers")
     case .notAnOutput(let key):
       ToolError(
-        .refused, "cannot store the view in the log \(name(key)), because that log already contains other data",
-        hint: "give --local-output an unused name; this log was not changed")
+        .refused,
+        "cannot use the log \(name(key)) as an output, because it is an input or contains data that is not a view",
+        hint: "give --output a log that contains a view, or give --local-output an unused name; the log was not changed"
+      )
     case .outputChanged(let key):
       ToolError(.temporary, "another process is writing to the log \(name(key))", hint: "wait until that process ends")
     case .appendOutsideApply, .truncationOfView, .baseClosed: ToolError(.refused, "\(self)")

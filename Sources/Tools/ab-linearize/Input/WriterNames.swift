@@ -45,8 +45,8 @@ struct WriterNames {
       throw ToolError(
         .usage, "\(SafeText.message(text)) is not a valid name for a log entry",
         hint:
-          "write WRITER:N, such as a:2, where WRITER is the name of a log or "
-          + "node, or a key prefix; to name a record, use --record"
+          "write WRITER:N, such as a:2; WRITER is a log's name, a node's name, or "
+          + "the start of a key. To name a record, use --record"
       )
     }
     return Checkout(key: try key(position.log, among: keys), length: position.length)
@@ -79,7 +79,8 @@ struct WriterNames {
       named.isEmpty ? "have keys that begin with \(SafeText.message(prefix))" : "are called \(SafeText.message(text))"
     throw ToolError(
       .usage, "\(found.count) writers \(what)",
-      hint: (named.isEmpty ? "give a longer prefix of one of these keys: " : "give one of their keys instead: ")
+      hint: (named.isEmpty
+        ? "give a longer prefix of one of these keys: " : "instead of the name, give one of these keys: ")
         + Self.list(found.map { names($0) }))
   }
 

@@ -23,7 +23,7 @@ enum LeftOver {
     let node = text(gap.node)
     if let missing = gap.missing { return "\(node) depends on \(text(missing)), which is not in the input" }
     if let unstored = gap.unstored {
-      return "cannot order \(node) and the rest of that log, because block \(unstored - 1) is not stored here"
+      return "cannot order \(node) or the later entries of that log, because block \(unstored - 1) is not stored here"
     }
     return unreadable(node)
   }
@@ -33,6 +33,7 @@ enum LeftOver {
   }
 
   private static func unreadable(_ node: String) -> String {
-    "cannot order \(node): its batch is incomplete, or its links to other log entries are invalid"
+    "cannot order \(node): either it refers to other log entries in an invalid way, "
+      + "or some log entries that were appended with it are missing"
   }
 }

@@ -106,8 +106,8 @@ final class LiveOrder {
         "--live cannot follow this base, because its application has changed the "
           + "indexers with an operation that hypertools does not know",
         hint:
-          "leave out --live to read the indexers from the system log, or keep the base up "
-          + "to date with `ab-linearize follow` and its apply program"
+          "leave out --live, so that the indexers are read from the system log; or run "
+          + "`ab-linearize follow` with the application's apply program"
       )
     }
     if members.base.info.encryptionLength != replacements { anchor = (0, 0) }
@@ -170,8 +170,8 @@ extension LiveOrder {
       return "log entry \(node.length) of \(logs.text(node.key)) has not arrived"
     }
     if members == nil, let log = logs.inputs.first(where: \.lacksFirstBlock) {
-      return "block 0 of the log \(logs.text(log.key)) is not stored here; leave "
-        + "out --live to order only the newer log entries"
+      return "--live needs the log \(logs.text(log.key)) from its start, but block 0 is not "
+        + "stored here; leave out --live to order only the newer log entries"
     }
     if members == nil, !logs.inputs.isEmpty {
       return "cannot tell which writer created the base: expected exactly one log "

@@ -14,7 +14,8 @@ struct OrderCommand: ParsableCommand {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "Treat this log as an indexer, whose log entries are votes; repeat it for each indexer, in order.",
+      "Treat this log as an indexer, and count its log entries as votes. Repeat the "
+        + "option for each indexer; the order of the options matters.",
       valueName: "log"))
   var indexer: [LogReference] = []
 

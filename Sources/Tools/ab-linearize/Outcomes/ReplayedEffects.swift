@@ -28,7 +28,9 @@ final class ReplayedEffects: OrderEffects {
     host = MembershipHost(logs.start.map { AppliedMembers($0.applied) } ?? AppliedMembers())
     early = logs.start.map { [view] in ($0.applied, RecordedEffects($0, view: view)) }
     lacksState = logs.lacksState
-    doubt = isKnown ? nil : "these logs do not name the indexers, so the order at the nodes may differ"
+    doubt =
+      isKnown
+      ? nil : "these logs do not show who the indexers are, so the nodes may have ordered the log entries differently"
   }
 
   var members: Set<Fixed32> { host.membership.members }
@@ -46,7 +48,9 @@ final class ReplayedEffects: OrderEffects {
 
   func next(_ batch: [OrderPlace]) -> BatchEffect {
     if lacksState {
-      return .unknown(because: "this copy lacks the state of the database at the point where its logs begin")
+      return .unknown(
+        because: "the copied logs lack their oldest log entries, and the records "
+          + "that those log entries produced are missing, too")
     }
     if let early, early.state.includes(batch[0].node) { return early.effects.next(batch) }
     let (start, isFounding) = (log.length, host.membership.known.isEmpty)

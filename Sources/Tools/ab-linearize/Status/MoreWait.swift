@@ -24,21 +24,24 @@ struct MoreWait {
   static func copy(of log: Fixed32, upTo length: UInt64, base: Fixed32) -> MoreWait {
     MoreWait(
       name: "copy",
-      text: "blocks of \(KeyIdentifier.encode(log)) up to \(length), which \(wholeCopy(base)) fetches")
+      text: "missing blocks of the log \(KeyIdentifier.encode(log)), up to "
+        + "length \(length); \(wholeCopy(base)) fetches them")
   }
 
   /// A log cannot be read past a block that a copy lacks, as after a compaction.
   static func hole(at block: UInt64, in log: String) -> MoreWait {
     MoreWait(
-      name: "copy", text: "block \(block) of \(log); this status ends before that block, and may be far out of date")
+      name: "copy",
+      text: "block \(block) of \(log), which is missing here; this status ignores "
+        + "the rest of that log, and may be far out of date")
   }
 
   /// A copy lacks old blocks, so its order begins at a later state.
   static func beginning(before systemLength: UInt64, base: Fixed32) -> MoreWait {
     MoreWait(
       name: "copy",
-      text: "the older history (up to length \(systemLength) of the system log); "
-        + "\(wholeCopy(base)) fetches it from a peer that has it"
+      text: "its older history (up to length \(systemLength) of the system log); "
+        + "\(wholeCopy(base)) fetches that history if a peer still has it"
     )
   }
 
@@ -47,7 +50,7 @@ struct MoreWait {
     MoreWait(
       name: "copy",
       text:
-        "a signed state that includes all final log entries; once the indexers "
+        "a signed state that includes all indexed log entries; once the indexers "
         + "have signed such a state, \(wholeCopy(base)) fetches it")
   }
 

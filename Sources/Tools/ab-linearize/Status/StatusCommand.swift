@@ -25,7 +25,9 @@ struct StatusCommand: ParsableCommand {
       """)
   var waitIndexed = false
 
-  @Flag(name: .customLong("wait-synced"), help: "Wait until all known blocks are stored here and ordered.")
+  @Flag(
+    name: .customLong("wait-synced"),
+    help: "Wait until this store has fetched and ordered every block that it knows to exist.")
   var waitSynced = false
 
   @Option(
@@ -50,8 +52,8 @@ struct StatusCommand: ParsableCommand {
       if waitIndexed || waitSynced {
         throw ToolError(
           .usage,
-          "cannot wait for the base, because this store only holds copies "
-            + "of its logs, and no process is applying them",
+          "waiting would never end: this store holds only copies of the base's "
+            + "logs, and no process applies their log entries",
           hint: "run \(here: "ab-linearize follow --base KEY") to keep the base up to date in this store")
       }
       let logs = try OpenLogs(sources, in: opened?.store)

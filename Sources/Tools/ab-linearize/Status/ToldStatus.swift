@@ -21,7 +21,8 @@ struct ToldStatus {
   init(_ logs: OpenLogs) throws {
     guard logs.start == nil else {
       throw ToolError(
-        .negative, "cannot work out the status, because these logs lack their oldest log entries",
+        .negative,
+        "cannot work out the status of the base, because the oldest log entries are missing from the given logs",
         hint: "run `ab-linearize status --store DIR` on the store that the logs come from")
     }
     if logs.copiedBase?.hasGaps == true, let late = try Self.fromLaterState(logs) {

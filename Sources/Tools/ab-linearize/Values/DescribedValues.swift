@@ -73,8 +73,8 @@ struct DescribedValues {
     guard fitting.count == 1 else {
       throw ToolError(
         .usage,
-        "cannot detect the type of the values: the --spec folder has no dispatch.json, and "
-          + "\(fitting.isEmpty ? "none" : "several") of its types match the values",
+        "cannot tell which type to decode the values as: \(fitting.isEmpty ? "none" : "several") of the "
+          + "schema's types match them, and the --spec folder has no dispatch.json that would name the type",
         hint: "name the type of the values with --type: \(list(fitting.isEmpty ? allTypes : fitting))")
     }
     return fitting[0]

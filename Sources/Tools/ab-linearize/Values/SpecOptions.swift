@@ -13,7 +13,8 @@ struct SpecOptions: ParsableArguments {
   @Option(
     name: .customLong("type"),
     help: ArgumentHelp(
-      "With --spec: decode all values as this type. Use this option if the values do not begin with an operation id.",
+      "With --spec: decode all values as this type. Without this option, a value "
+        + "normally begins with an operation id, which selects its type.",
       valueName: "name"))
   var type: String?
 

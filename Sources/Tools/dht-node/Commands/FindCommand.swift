@@ -3,7 +3,7 @@ import ToolKit
 
 struct FindCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "find", abstract: "Show which peers announce a key, and at which DHT nodes.")
+    commandName: "find", abstract: "Show which peers announce a key, and which DHT nodes list them.")
 
   @OptionGroup var search: SearchOptions
 

@@ -41,7 +41,7 @@ struct PingCommand: ParsableCommand {
       let tenths = (pong.microseconds + 50) / 100
       table.add("round trip", "\(tenths / 10).\(tenths % 10) ms")
       table.add(
-        "id", pong.reply.id?.description ?? "none: other DHT nodes do not keep this one in their routing tables")
+        "id", pong.reply.id?.description ?? "none (this DHT node is not in other nodes' routing tables)")
       table.add("sees us at", "\(pong.reply.message.to)")
       try table.write(to: output)
     }

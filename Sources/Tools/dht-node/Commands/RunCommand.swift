@@ -14,7 +14,8 @@ struct RunCommand: ParsableCommand {
 
   @Option(
     name: .customLong("address"),
-    help: ArgumentHelp("Where other machines reach this node: HOST or HOST:PORT.", valueName: "host"))
+    help: ArgumentHelp("The address at which other machines reach this DHT node: HOST or HOST:PORT.", valueName: "host")
+  )
   var address: HostArgument?
 
   @Option(

@@ -52,7 +52,9 @@ struct NodePlace {
     let others = nodes.filter { $0 != own }
     if own.host.isLoopback, let far = others.first(where: { !$0.host.isLoopback }) {
       throw ToolError(
-        .usage, "the new DHT node is reachable only from this machine, but the DHT node \(far) is on another machine",
+        .usage,
+        "cannot join the DHT through \(far): that DHT node is on another machine, "
+          + "and the new DHT node is reachable only from this machine",
         hint: "pass --address HOST with the address at which other machines reach this DHT node")
     }
     return others

@@ -16,7 +16,9 @@ struct FreeCommand: ParsableCommand {
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say how much would be deleted, and delete nothing.")
   var dryRun = false
 
-  @Flag(name: .customLong("all"), help: "Delete the contents of the newest version, too. Peers can send them again.")
+  @Flag(
+    name: .customLong("all"),
+    help: "Also delete this store's copy of the newest version's files. They can be fetched from peers again.")
   var all = false
 
   @OptionGroup var confirmation: Confirmation
@@ -59,7 +61,7 @@ struct FreeCommand: ParsableCommand {
       room.makeReserve()
     }
     if !pinned.isEmpty {
-      Messages.note("keeping the files of \(counted(pins.versions.count, "version")) published in the registry")
+      Messages.note("keeping the files that belong to \(counted(pins.versions.count, "published model version"))")
     }
     let output = Output.standard()
     if options.json {
@@ -88,15 +90,16 @@ struct FreeCommand: ParsableCommand {
     let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
     if try !store.free(ranges, of: log) {
       Messages.warning(
-        "some space was not returned to the file system, because a reader still needs it or "
-          + "the file system cannot reclaim it; the store will reuse that space"
+        "some disk space was not freed: either the deleted data is still being read, or the "
+          + "file system cannot release it. The store will reuse that space"
       )
     }
     // This reports a file that cannot be deleted.
     try store.removeUnusedFiles { $0.hasPrefix(parts) }
     let shared = try files.intersection(store.pathsOfFiles()).reduce(0) { $0 + Room.taken(by: $1) }
     if shared > 0 {
-      Messages.note("\(sizeText(shared)) remain on the disk, because other files share the same contents")
+      Messages.note(
+        "\(sizeText(shared)) could not be freed, because other files in the store use the same data on the disk")
     }
   }
 }

@@ -23,7 +23,8 @@ struct GetCommand: ParsableCommand {
   var allowsEmpty = false
 
   @Flag(
-    name: .customLong("in-place"), help: "Keep files of 64 MiB or more only in the folder, without a copy in the store."
+    name: .customLong("in-place"),
+    help: "Write large files (64 MiB or more) only to the folder, and keep no second copy in the store."
   )
   var inPlace = false
 
@@ -123,8 +124,9 @@ struct GetCommand: ParsableCommand {
       throw ToolError(
         .refused, "cannot use --in-place, because this store owns the drive and peers rely on the store's copy",
         hint:
-          "\(here: "hc-drive import --in-place FOLDER DRIVE") makes the "
-          + "store use the original files instead of a copy")
+          "to avoid a second copy, run "
+          + "\(here: "hc-drive import --in-place FOLDER DRIVE"), which makes the store read large files from "
+          + "FOLDER")
     }
     if drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
   }

@@ -76,7 +76,9 @@ struct MirrorCommand: ParsableCommand {
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
     if try first.notes.isHeld(name, revision) {
-      Messages.warning("the branch \(name)@\(revision) was moved manually, so it no longer follows the upstream hub")
+      Messages.warning(
+        "the branch \(name)@\(revision) no longer follows the upstream hub, "
+          + "because somebody pointed it to a version by hand")
       Messages.hint(TagCommand.givingBack(name, revision))
     }
     let retry = Self.retry(hub.address)
@@ -92,7 +94,8 @@ struct MirrorCommand: ParsableCommand {
       let snapshot = try kept.snapshot() ?? hub.snapshot(name, information, retry)
       if information.contradicts(snapshot) {
         Messages.warning(
-          "the upstream now lists different files for this commit; keeping the list that was fetched first")
+          "the upstream's list of files for this commit has changed since it was "
+            + "first fetched; the mirror keeps the original list")
       }
       var publishing = snapshot.publishing(as: [revision])
       publishing.tags = tags
@@ -187,7 +190,8 @@ struct MirrorCommand: ParsableCommand {
     let (data, count, total) = (Output.standard(), outcome.version.files.count - 1, snapshot.list.files.count)
     if snapshot.isRestricted {
       Messages.warning(
-        "\(name) is gated or private at the upstream, but everyone who may read this registry can download it")
+        "the upstream restricts access to \(name) (it is gated or private), but the mirror "
+          + "does not: everyone who may read this registry can download it")
     }
     if options.json {
       try data.line([

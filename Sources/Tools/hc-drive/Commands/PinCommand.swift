@@ -11,7 +11,7 @@ import TransportToolKit
 
 struct PinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "pin", abstract: "Publish a drive as the next version of a model, on a majority of the nodes.")
+    commandName: "pin", abstract: "Publish a drive as a model's next version, and copy it to a majority of the nodes.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -64,8 +64,8 @@ struct PinCommand: ParsableCommand {
       }
       throw ToolError(
         .refused,
-        "cannot publish the drive, because its history was truncated, and now conflicts "
-          + "with the version \(name)@\(id.short), which the nodes still keep",
+        "cannot publish the drive: it was truncated after it was published as \(name)@\(id.short), "
+          + "and the nodes cannot keep both the old and the new history of one drive",
         hint: "download the drive's files with \(here: "hc-drive get"), and "
           + "publish the folder with \(here: "hc-drive publish")")
     }

@@ -17,7 +17,9 @@ struct PruneCommand: ParsableCommand {
 
   @Option(
     name: .customLong("older-than"),
-    help: ArgumentHelp("Keep versions that had a branch or tag within this time, such as 30d.", valueName: "time"))
+    help: ArgumentHelp(
+      "Keep versions that were created, or still had a branch or tag, less than this long ago, such as 30d.",
+      valueName: "time"))
   var age: DurationArgument?
 
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be deleted, and delete nothing.")
@@ -74,8 +76,8 @@ struct PruneCommand: ParsableCommand {
   ) throws -> [VersionID] {
     guard let ages = try access.ages(of: ids, at: signed.length) else {
       let text =
-        "keeping all versions, because --older-than requires a running node of release 0.4.0 or "
-        + "later; only such a node knows when each version was last on a branch"
+        "no version is deleted: --older-than must ask a running node (release 0.4.0 or later) "
+        + "when each version was last on a branch, and no such node answered"
       guard dryRun else { throw ToolError(.temporary, text) }
       Messages.warning(text)
       return []
@@ -83,8 +85,8 @@ struct PruneCommand: ParsableCommand {
     let old = zip(ids, ages).filter { $1 >= time }.map(\.0)
     if old.count < ids.count {
       Messages.note(
-        "--older-than keeps \(counted(ids.count - old.count, "version")): a version's age counts from when it "
-          + "last had a branch or tag, but not from before this node joined or was upgraded")
+        "--older-than keeps \(counted(ids.count - old.count, "version")) that may have had a branch or tag too "
+          + "recently; this node cannot tell what had a branch or tag before it joined or was upgraded")
     }
     return old
   }

@@ -14,7 +14,8 @@ import ToolKit
 
 struct PublishCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "publish", abstract: "Publish a folder as the next version of a model, on a majority of the nodes.")
+    commandName: "publish",
+    abstract: "Publish a folder as a model's next version, and copy it to a majority of the nodes.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -52,7 +53,8 @@ struct PublishCommand: ParsableCommand {
     try Suspects(in: draft.open.drive, exclusions).warn()
     let result = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access)
     if let former {
-      Messages.note("the model's entry no longer refers to its previous drive \(KeyIdentifier.encode(former))")
+      Messages.note(
+        "publishing changed the drive in the model's entry; the previous drive was \(KeyIdentifier.encode(former))")
     }
     try version.report(result, of: name, options)
     try draft.finish()

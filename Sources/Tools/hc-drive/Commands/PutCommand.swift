@@ -25,7 +25,9 @@ struct PutCommand: ParsableCommand {
     let open = try OpenDrive(writing: drive)
     let target = try DrivePath(path, convention: .unix)
     guard !path.contains("\\") else {
-      throw ToolError(.usage, "the path \(path) contains a backslash, which JavaScript applications treat as a slash")
+      throw ToolError(
+        .usage,
+        "the path \(path) must not contain a backslash, because JavaScript applications would read it as a slash")
     }
     guard try target == .root || open.drive.members(of: target).isEmpty else {
       throw ToolError(.refused, "\(target) is a folder", hint: "give the path of a file in that folder: \(target)/NAME")

@@ -83,8 +83,9 @@ struct TagCommand: ParsableCommand {
   static func givingBack(_ name: String, _ branch: String) -> String {
     let hold = SafeText.word(Mirror.hold(of: branch))
     return
-      "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(hold)") makes the branch "
-      + "follow the upstream again, from the next refresh or mirror command"
+      "to make the branch follow the upstream again, run "
+      + "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(hold)"); the branch moves when the mirror is "
+      + "next updated"
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
@@ -96,8 +97,8 @@ struct TagCommand: ParsableCommand {
     throw ToolError(
       .refused, "the model \(name) is a mirror, so its branches are determined by its upstream",
       hint: deletes
-        ? "to remove a mirror's last commit, delete the whole mirror: "
-          + "\(here: "hc-drive delete \(SafeText.word(name))")"
+        ? "this branch holds the mirror's only commit; to remove it, delete the whole "
+          + "mirror: \(here: "hc-drive delete \(SafeText.word(name))")"
         : "pass --fixed to create a tag instead"
     )
   }
@@ -121,7 +122,7 @@ struct TagCommand: ParsableCommand {
       try access.holders().isShort(standing)
     else { return }
     throw ToolError(
-      .refused, "\(name)@\(target.short) is unfinished: its files are not on a majority of the nodes",
+      .refused, "\(name)@\(target.short) is not fully published: its files have not reached a majority of the nodes",
       hint: "publish the version again")
   }
 }

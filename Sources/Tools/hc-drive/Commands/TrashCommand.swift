@@ -21,8 +21,8 @@ struct TrashCommand: ParsableCommand {
 
   @Argument(
     help: """
-      Select only this model. NAME@VERSION (a branch, tag or id) selects that \
-      version and all that was deleted together with it.
+      Select only this model. With NAME@VERSION (a branch, tag or id), select only that \
+      version and any versions that were deleted together with it.
       """)
   var model: String?
 
@@ -39,11 +39,13 @@ struct TrashCommand: ParsableCommand {
       {
         throw ToolError(
           .refused,
-          "cannot remove only \(model) from the trash, because it was deleted together with "
-            + "other versions: all \(count) versions can only be removed together",
+          "cannot remove \(model) from the trash by itself: it is one of \(count) versions "
+            + "that were deleted together, and they must be removed together",
           hint:
-            "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") removes all deleted versions of "
-            + "the model; to remove only one version, undelete the versions, and then delete that one"
+            "to remove just this version, undelete it (which restores the others, too), and "
+            + "then delete it again; "
+            + "\(here: "hc-drive trash --empty \(SafeText.word(items[0].name))") removes all deleted versions of "
+            + "the model"
         )
       }
       try confirmation.ask(
@@ -71,8 +73,8 @@ struct UndeleteCommand: ParsableCommand {
 
   @Argument(
     help: """
-      The model to restore. NAME@VERSION (a branch, tag or id) restores only \
-      that version and all that was deleted together with it.
+      The model to restore. With NAME@VERSION (a branch, tag or id), restore only that \
+      version and any versions that were deleted together with it.
       """)
   var model: String
 
@@ -93,14 +95,14 @@ struct UndeleteCommand: ParsableCommand {
     if !list.items.isEmpty { Messages.note("restored \(counted(try list.versionCount(), "version")) of \(target)") }
     if try access.read().hasTagsAgainstRule(target) {
       Messages.note(
-        "the retention rule would delete some restored versions again, so each of them "
-          + "now has a tag \(RetentionRule.tagPrefix)ID that protects it")
+        "some restored versions were given a tag \(RetentionRule.tagPrefix)ID; without that "
+          + "tag, the retention rule for old versions would delete them again")
     }
     guard list.items.count == items.count else {
       throw ToolError(
         .refused,
-        "not everything was restored: the model \(target) now has other branches or "
-          + "tags with the same names, or was changed at the same time",
+        "some versions were not restored: either the model \(target) already uses the names of "
+          + "their branches or tags, or somebody changed the model meanwhile",
         hint:
           "\(here: "hc-drive trash \(SafeText.word(all[0].name))") shows what is still in the trash, "
           + "and \(here: "hc-drive tag --delete") deletes a conflicting branch or tag"
@@ -108,7 +110,7 @@ struct UndeleteCommand: ParsableCommand {
     }
     if items.count < all.count {
       Messages.note(
-        "the trash still contains other deletions with this model name; \(here: "hc-drive trash") lists them")
+        "the trash still contains other versions or models with this name; \(here: "hc-drive trash") lists them")
     }
   }
 
@@ -126,8 +128,8 @@ struct UndeleteCommand: ParsableCommand {
     case .noModel(let name, let deletedModel):
       ToolError(
         .refused,
-        "cannot restore the versions, because there is no model \(name) to restore "
-          + "them into; they were deleted separately from their model",
+        "cannot restore the versions: they were deleted without their model, and "
+          + "there is now no model \(name) to restore them into",
         hint: deletedModel.map {
           "restore their model first: " + QuotedCommand.aimingAll(in: $0.remedy, at: .here)
         } ?? again + " restores the versions into another model")

@@ -49,7 +49,9 @@ struct VerifyCommand: ParsableCommand {
       proof)
     guard let pinned = model.pinned else {
       throw ToolError(
-        .negative, "cannot check the files of \(model.name): the model has no version, so there are no signed hashes",
+        .negative,
+        "cannot check the files of \(model.name): the model has no published version, and "
+          + "only a version has signed hashes to compare the files with",
         hint: QuotedCommand.aimingAll(in: SignedRegistry.pinning(model.name), at: .here))
     }
     try FolderCheck(pinned: pinned, folder: folder, choice: choice).run(options)

@@ -37,7 +37,8 @@ struct DriveLinks {
   func text(of link: String, at path: DrivePath) throws -> String {
     let text = Self.relative(link, at: path)
     guard !link.utf8.contains(0), link.utf8.count <= DrivePath.byteLimit else {
-      throw ToolError(.refused, "cannot create the link \(path): its target is not a valid path on a disk")
+      throw ToolError(
+        .refused, "cannot create the link \(path): the path that it points to is too long or contains a NUL byte")
     }
     let place = try path.destination(of: text) { try planned[$0] ?? target.root?.link($0.relative) }
     guard let place else {

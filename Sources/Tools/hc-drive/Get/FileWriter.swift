@@ -66,16 +66,17 @@ final class FileWriter {
     ToolError(
       .refused, "cannot write the file \(file): a folder with that name exists in \(target.path)",
       hint: target.deletes
-        ? "remove that folder yourself; --delete keeps it, because it contains "
-          + "files that are excluded or are also in the drive"
-        : "remove that folder, or pass --delete if its files are not in the drive")
+        ? "remove that folder yourself; --delete does not remove a folder that "
+          + "contains excluded files or files of the drive"
+        : "remove that folder yourself, or pass --delete, which removes the files that are not in the drive")
   }
 
   // MARK: Comparing
 
   private func write(_ file: DriveFile, _ large: LargeFiles?) throws {
     if let problem = FolderTarget.problem(file.path) {
-      throw ToolError(.refused, "cannot write \(file.path), because the path is invalid on a disk: \(problem)")
+      throw ToolError(
+        .refused, "cannot write \(file.path), because that path cannot be used for a local file: \(problem)")
     }
     // A drive can have a file and a folder of one name.
     if waiting.contains(where: { file.path.isBelow($0.step.path) }) { try commit() }
