@@ -39,7 +39,8 @@ struct BackupCommand: ParsableCommand {
   @Option(
     name: .customLong("keep-within"),
     help: ArgumentHelp(
-      "After making a complete snapshot, delete snapshots older than this age, such as 30d.", valueName: "age"),
+      "If the new snapshot is complete, delete the snapshots that are older than this age, such as 30d.",
+      valueName: "age"),
     transform: DurationArgument.age)
   var keptAge: DurationArgument?
 

@@ -21,7 +21,7 @@ struct CompactCommand: AuditedCommand {
   @Option(
     name: .customLong("before"),
     help: ArgumentHelp(
-      "Delete only the history that is older than this length of the view (instead of --keep-changes).",
+      "Delete only the history from before the view reached this length (instead of --keep-changes).",
       valueName: "length"))
   var firstState: UInt64?
 
@@ -29,8 +29,8 @@ struct CompactCommand: AuditedCommand {
     name: .customLong("drop-hashes"),
     help:
       """
-      Also delete the hashes of the deleted history. A JavaScript reader that \
-      has not read that far must then start from scratch.
+      Also delete the hashes of the deleted history. A JavaScript reader that has not \
+      yet read past that history must then start from scratch.
       """
   )
   var dropsHashes = false
@@ -90,18 +90,18 @@ struct CompactCommand: AuditedCommand {
   private func warn(of report: CompactionReport) {
     if report.staleCount > 0 {
       let values = counted(report.staleCount, "overwritten value was", "overwritten values were")
-      Messages.warning("\(values) not deleted: such values share their blocks with data that the database still needs")
+      Messages.warning("\(values) not deleted, because the same blocks also hold data that the database still needs")
     }
     if report.keptWriteCount > 0 {
       Messages.warning(
-        "\(counted(report.keptWriteCount, "old write was", "old writes were")) not deleted: such "
-          + "writes share their log entries with signatures that must be kept")
+        "\(counted(report.keptWriteCount, "old write was", "old writes were")) not deleted, "
+          + "because the same log entries also hold signatures that must be kept")
     }
     if keptCount == 0, report.outdatedReplyCount > 0 {
       Messages.warning(
-        "copies of overwritten or deleted records remain in "
-          + "\(counted(report.outdatedReplyCount, "reply", "replies")) that the database has stored for earlier "
-          + "writes")
+        "some overwritten or deleted records are not fully erased: the database still stores "
+          + "\(counted(report.outdatedReplyCount, "reply", "replies")) to earlier writes, with copies of those "
+          + "records")
     }
     if let obstacle = report.obstacle { Messages.hint(Self.remedy(obstacle)) }
     if report.filesKeepSpace {
@@ -115,7 +115,9 @@ struct CompactCommand: AuditedCommand {
     switch obstacle {
     case .lackOfRoom: "compact again when the disk has more free space"
     case .membersInDoubt(let doubt): "\(doubt)"
-    case .notAWriter: "compact the store of a member first, and then compact this store again"
+    case .notAWriter:
+      "this node is not a member, so it cannot free the remaining blocks by itself: "
+        + "compact a member's store first, and then this store again"
     case .notSigned: "compact again when this node and a majority of the indexers are up"
     case .newerReplies: "run this command again"
     }
@@ -135,19 +137,20 @@ struct CompactCommand: AuditedCommand {
     case .diskFull(let need):
       ToolError(
         .localIO, "no space left to compact \(directory); no record is lost",
-        hint: "stop the node and long reads such as backups, and compact again when \(sizeText(need)) are free")
+        hint: "stop the node, end any long-running reads (such as backups), and "
+          + "compact again when the disk has \(sizeText(need)) free")
     case .damaged(let log, let block):
       ToolError(
         .integrity,
-        "block \(block) of the log \(KeyIdentifier.encode(log)) cannot be verified "
-          + "with the stored hashes, so no more hashes are deleted",
+        "the log \(KeyIdentifier.encode(log)) is damaged: block \(block) cannot be verified "
+          + "with the stored hashes; compaction has stopped deleting hashes",
         hint: "\(here: "hc-log verify") shows the damage, and says how to repair it")
     case .lacksBlocks:
       ToolError(
         .temporary,
         "compaction has stopped, because this node has not yet fetched some of the blocks that must be kept",
-        hint: "\(here: "registry-admin status --wait-synced") waits for those "
-          + "blocks; a smaller --keep-changes needs fewer blocks")
+        hint: "run \(here: "registry-admin status --wait-synced") to wait for the missing "
+          + "blocks, or keep fewer blocks with a smaller --keep-changes")
     }
   }
 }
@@ -166,8 +169,7 @@ extension CompactCommand: CompactionHost {
       Messages.hint("to erase them, run \(here: "hc-drive trash --empty"), and compact again")
     case .conflicts(let count):
       Messages.warning(
-        "the history to be deleted contains \(counted(count, "conflict")), "
-          + "which this node can no longer show afterwards")
+        "after the compaction, this node can no longer show \(counted(count, "conflict")) from the deleted history")
       Messages.hint(
         "to keep the writes that lost those conflicts, first save the "
           + "output of \(here: "ab-linearize conflicts --json")")
@@ -185,7 +187,8 @@ extension CompactCommand: CompactionHost {
       Messages.hint("--drop-hashes takes effect once all members run hypertools 0.6.0 or later")
     case .unsignedChanges:
       Messages.warning(
-        "some changes are not signed yet, so the values that they overwrite might not be deleted: compact again later")
+        "compaction may keep some overwritten values, because the changes that "
+          + "overwrote them are not signed yet; compact again later")
     }
   }
 

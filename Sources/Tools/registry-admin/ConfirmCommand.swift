@@ -10,7 +10,7 @@ import ToolKit
 
 struct ConfirmCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "confirm", abstract: "Declare that members, such as JavaScript nodes, support all operations.")
+    commandName: "confirm", abstract: "Declare that members, such as JavaScript nodes, support all kinds of writes.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -42,7 +42,8 @@ struct ConfirmCommand: AuditedCommand {
     }
     if try node.isPlainWriter(local) {
       Messages.warning(
-        "this node has no vote, so the confirmation applies only here; other nodes accept only an indexer's confirmation"
+        "the confirmation applies only at this node: other nodes accept "
+          + "confirmations only from indexers, and this node is not an indexer"
       )
     }
     if !isDryRun { try node.confirm(Confirmations(keys)) }

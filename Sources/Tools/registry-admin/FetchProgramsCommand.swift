@@ -12,13 +12,13 @@ import ToolKit
 struct FetchProgramsCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "fetch-programs",
-    abstract: "Download the programs whose hashes the schema pins from other members, and install them.")
+    abstract: "Download missing programs from other members, verify them against the schema, and install them.")
 
   @OptionGroup var location: StoreLocation
 
   @Argument(
     help: ArgumentHelp(
-      "Fetch these programs instead of those in the current schema, for example before you set a new schema.",
+      "The programs to fetch, for example before you set a new schema (default: the programs of the current schema).",
       valueName: "name@version=sha256"))
   var pins: [String] = []
 
@@ -54,8 +54,8 @@ struct FetchProgramsCommand: AuditedCommand {
     }
     if isDryRun, isStopped, !found.isEmpty {
       Messages.warning(
-        "more programs may be missing: the node cannot read later versions of "
-          + "the schema until it has the programs listed here")
+        "this list may be incomplete: later versions of the schema may need more programs, but the "
+          + "node can read those versions only after the listed programs are installed")
       Messages.hint(
         "to install only the programs listed here, run `registry-admin fetch-programs "
           + "--store \(SafeText.word(directory)) \(found.joined(separator: " "))`")
@@ -90,11 +90,12 @@ struct FetchProgramsCommand: AuditedCommand {
     guard access(path, F_OK) != 0 else {
       guard access(path, X_OK) == 0 else {
         throw ToolError(
-          .refused, "\(path) is not executable", hint: "use chmod +x on it, or remove it, and run this command again")
+          .refused, "\(path) is not executable",
+          hint: "make the file executable (chmod +x) or remove it; then run this command again")
       }
       throw ToolError(
         .refused, "\(path) does not match the hash that is pinned for this program",
-        hint: "remove it, and run this command again")
+        hint: "remove the file, and run this command again")
     }
     let download = try ProgramDownload(request, store, directory: directory)
     let source = try download.perform(installs: !isDryRun)

@@ -20,7 +20,8 @@ struct InitCommand: ParsableCommand {
   func validate() throws {
     if !listen.isEmpty, !founding.cluster.isGiven {
       throw ValidationError(
-        "the command init accepts --listen only together with --cluster; to start a node, use `registry-admin run`")
+        "`registry-admin init` accepts --listen only together with "
+          + "--cluster; to start a node, use `registry-admin run`")
     }
   }
 

@@ -80,14 +80,13 @@ struct InviteCommand: AuditedCommand {
     try output.flush()
     if live.dht.isEmpty, live.addresses.allSatisfy({ TransportAddress($0)?.isLocal == true }) {
       Messages.warning(
-        "the node is reachable only from this machine; to invite a node on "
-          + "another machine, \(hints[0]), and create a new invitation")
+        "this node is reachable only from this machine, so nodes on other machines cannot use the "
+          + "invitation. To invite such a node, \(hints[0]); then create a new invitation")
     }
     Messages.hint(
-      "on the new node, run `registry-admin start --join INVITATION`; keep the invitation secret: until it is "
-        + "used, anyone who has it can become a member; the invitation works once, and expires at "
-        + "\(timeText(milliseconds: item.expiry)); \(here: "registry-admin invite --withdraw \(item.id)") revokes "
-        + "it")
+      "on the new node, run `registry-admin start --join INVITATION`. The invitation works once, and expires "
+        + "at \(timeText(milliseconds: item.expiry)). Keep the invitation secret: until it is used, anyone who has "
+        + "it can become a member. To revoke it, run \(here: "registry-admin invite --withdraw \(item.id)")")
   }
 
   private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {
@@ -121,7 +120,7 @@ struct InviteCommand: AuditedCommand {
       if options.json { try output.line(.object(object(item, state: state))) }
       let user = item.user.map { user in
         let key = options.text(user)
-        let remark = awaited.contains(user) ? ", joins once it runs" : ""
+        let remark = awaited.contains(user) ? ", which will join once it runs" : ""
         return Table.Cell(nodes.beside(key) + remark, brief: (nodes.name(user) ?? BriefText.shortKey(key)) + remark)
       }
       table.add(cells: [

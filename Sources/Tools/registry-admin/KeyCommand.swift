@@ -13,7 +13,10 @@ struct KeyCommand: ParsableCommand {
   enum Kind: String, CaseIterable, ExpressibleByArgument { case base, local, server, view, system }
 
   @Argument(
-    help: "The key to print: of the database (base), this node's log (local), its server, the view, or the system log.")
+    help: """
+      Which key to print: the key of the database (base), of this node's log (local), \
+      of this node's server, of the view, or of the system log.
+      """)
   var kind: Kind
 
   @OptionGroup var location: StoreLocation

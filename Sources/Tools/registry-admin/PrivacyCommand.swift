@@ -20,8 +20,8 @@ struct PrivacyCommand: AuditedCommand {
   @Flag(
     name: .customLong("force"),
     help: """
-      Proceed even if the change may lock out indexers that are needed for signing, or \
-      would let tokens that are limited to read:PREFIX read everything.
+      Go private even if that may lock out indexers that are needed for signing. Go public \
+      even if that lets holders of read:PREFIX tokens read everything.
       """)
   var isForced = false
 
@@ -60,8 +60,8 @@ struct PrivacyCommand: AuditedCommand {
     try output.flush()
     guard isPrivate, !open.isEmpty else { return }
     Messages.warning(
-      "these members may not keep the database private, because earlier "
-        + "releases and other software ignore the setting: "
+      "the following members might still let anyone read the database, because earlier "
+        + "releases and other software ignore the privacy setting: "
         + open.joined(separator: ", "))
   }
 
@@ -75,8 +75,8 @@ struct PrivacyCommand: AuditedCommand {
     guard !limited.isEmpty else { return }
     throw ToolError(
       .refused,
-      "refusing to make the registry public: anybody could then read every model, "
-        + "including these holders, whose grants limit them to a prefix: "
+      "refusing to make the registry public, because everyone could then read every model. "
+        + "These callers are currently limited to a prefix by their grants: "
         + limited.map(\.holderName).joined(separator: ", "),
       hint: "revoke their grants first, or give --force")
   }

@@ -9,7 +9,7 @@ import ToolKit
 struct RecomputeCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "recompute",
-    abstract: "Repair a view that differs from the other indexers' by recomputing its unsigned part.")
+    abstract: "Recompute the unsigned part of this node's view, if it differs from the other indexers' views.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -52,11 +52,10 @@ struct RecomputeCommand: AuditedCommand {
     if computes, dissent?.isOutnumbered == false, node.base.isIndexer, !isForced {
       throw ToolError(
         .refused,
-        "refusing to recompute: a silent indexer may have signed the same view "
-          + "as this node, which would make that view final",
+        "refusing to recompute: this node's view may already be final, because "
+          + "a silent indexer may have signed the same view",
         hints: [
-          "start the silent indexers: if this node's view differs from the "
-            + "majority's, this node then adopts the majority's view",
+          "start the silent indexers; if the majority then has a different view, this node adopts that view",
           "--force recomputes anyway, which is safe if those indexers went down before the views diverged",
         ])
     }

@@ -16,7 +16,10 @@ struct RecoverQuorumCommand: AuditedCommand {
   @Flag(
     name: .customLong("force"),
     help:
-      "Recover even if a majority of the indexers may be up, or if this node is not running and so cannot check that.")
+      """
+      Recover even if a majority of the indexers may be up, or if this node \
+      is stopped and cannot check which indexers are up.
+      """)
   var isForced = false
 
   @Argument(

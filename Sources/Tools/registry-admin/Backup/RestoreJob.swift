@@ -143,7 +143,9 @@ extension RestoreCommand {
       restored.newCluster?.advise(restored.keys, options)
       return
     case .resurrect:
-      return Messages.hint("the old node must never run again, and this backup must not be restored again")
+      return Messages.hint(
+        "the restored node now writes the old node's log: to avoid forking that log, never "
+          + "run the old node again, and never restore this backup again")
     }
     guard restored.isAlone else { return }
     Messages.warning(

@@ -8,7 +8,7 @@ extension Checkup {
     if let problem = SQLiteLibrary.problem {
       return .fail(
         "sqlite", .localIO, problem + "; the store is not checked",
-        hint: "install a newer SQLite, or a package of hypertools, which includes its own SQLite")
+        hint: "install a newer SQLite, or install hypertools from a package (the packages include their own SQLite)")
     }
     let version = SQLiteLibrary.version
     guard SQLiteLibrary.losesCommits else {
@@ -16,8 +16,8 @@ extension Checkup {
     }
     return .warn(
       "sqlite",
-      "SQLite \(version) has a bug that can lose commits if one process empties the write-ahead log while "
-        + "another commits; hypertools avoids that situation, but other applications may not",
+      "SQLite \(version) has a bug that can lose commits. It occurs if one process empties the write-ahead log "
+        + "while another commits. hypertools avoids doing that, but other applications might not",
       hint: "do not open store.db with other applications while a node runs, not even with "
         + "sqlite3; SQLite 3.51.3, 3.50.7 and 3.44.6 do not have this bug")
   }

@@ -70,7 +70,8 @@ extension Checkup {
       findings.append(
         .warn(
           "folder", "\(directory) is on a network file system (\(name))",
-          hint: "put the store on a local disk: machines cannot share a store, and locks may not work there"))
+          hint: "put the store on a local disk: locks may not work on a network "
+            + "file system, and machines cannot share a store"))
     }
     return findings.isEmpty ? [.ok("folder", Setup.absolute(directory))] : findings
   }
@@ -107,7 +108,7 @@ extension Checkup {
       return [
         .warn(
           "secrets", "\(folder) cannot be read",
-          hint: "restore the secrets of this store; its own logs cannot be written without them")
+          hint: "restore the store's secrets folder: without the secrets, the node cannot write to its own logs")
       ]
     }
     let findings = [Self.mode(of: folder, 0o700)] + names.sorted().map { Self.mode(of: "\(folder)/\($0)", 0o600) }

@@ -42,7 +42,7 @@ struct Checkup {
   /// What this configuration guarantees for an acknowledged commit.
   private func durability(_ location: StoreLocation) throws -> Finding {
     try location.resolve().sync == .full
-      ? .ok("sync", "a commit counts as done only after it is on disk")
+      ? .ok("sync", "each commit is flushed to disk before it is acknowledged")
       : .warn(
         "sync", "--sync is set to normal, so a power failure may undo the newest commits of this node",
         hint: "to prevent that, use --sync full or unset HYPERTOOLS_SYNC")
@@ -60,7 +60,7 @@ struct Checkup {
     try report(
       .ok(
         "store",
-        "schema version \(health.schemaVersion), \(sizeText(size)), "
+        "format version \(health.schemaVersion), \(sizeText(size)), "
           + "\(counted(health.coreCount, "log")), \(counted(health.blockCount, "block"))"
       ))
     for problem in health.problems.prefix(5) {
@@ -93,7 +93,7 @@ struct Checkup {
         ? .ok("seed", "the store's secret key (secrets/seed) is present and belongs to the store")
         : .fail(
           "seed", .localIO, "the store's secret key is missing: \(directory)/secrets/seed",
-          hint: "restore the secrets of this store; its own logs cannot be written without them"))
+          hint: "restore the store's secrets folder: without the secrets, the node cannot write to its own logs"))
     return health.problems.isEmpty
   }
 
@@ -135,7 +135,7 @@ struct Checkup {
           blocks += check.blocks
           problem = check.problems.first?.text
         } else if try !store.read({ try store.get(key: record.key, isReadOnly: true).isHeadSound() }) {
-          problem = "the log's newest signature does not match the data that is stored for the log"
+          problem = "the log is damaged: its newest signature does not match its stored data"
         }
         if let problem {
           isSound = false
@@ -146,8 +146,8 @@ struct Checkup {
           try report(
             .fail(
               "log", .integrity,
-              "the log \(name) is frozen and accepts no more blocks, because "
-                + "two conflicting signatures were seen for it",
+              "the log \(name) is forked: two conflicting histories of it were "
+                + "signed, so it is frozen and accepts no more blocks",
               hint: "\(here: "hc-log verify \(name)") shows the details; to recover, restore a backup"))
         }
         for file in try store.lostFiles(of: record.key) where file.condition != .damaged {

@@ -32,7 +32,7 @@ extension HealthSummary {
     case .stage: return "a stage of this node is not working"
     case .diskFull: return "the disk is full"
     case .diskLow: return "the disk is nearly full"
-    case .diverged: return "this node's view has diverged"
+    case .diverged: return "this node's view differs from others'"
     case .noAgreement: return "the indexers disagree on the view"
     case .peer: return "this node has no peer"
     case .foreignPeer: return "a peer has a different database"
@@ -47,7 +47,7 @@ extension HealthSummary {
     case .backup: return "the backups need attention"
     case .compaction: return "compaction keeps failing"
     case .unprotected:
-      return knowsProtections ? "this node has lost a protection" : "the list of protective options is unreadable"
+      return knowsProtections ? "a security option is no longer set" : "the saved security options are unreadable"
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
     case .certificate: return "the certificate needs attention"

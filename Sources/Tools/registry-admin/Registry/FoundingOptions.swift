@@ -34,7 +34,7 @@ struct FoundingOptions: ParsableArguments {
 
   @Flag(
     name: .customLong("no-create"),
-    help: "Never create a database: fail if the store is empty, unless the node joins a cluster.")
+    help: "Never create a database. With an empty store, the node must join a cluster, or the command fails.")
   var neverCreates = false
 
   func validate() throws {

@@ -19,7 +19,8 @@ extension Invitation {
     } catch let failure as Joining.Failure {
       let (status, hints): (ExitStatus, [String]) =
         switch failure {
-        case .ownInvitation: (.usage, ["use the invitation on the new node, or with another --store"])
+        case .ownInvitation:
+          (.usage, ["run this command on the node that is to join, or pass that node's folder as --store"])
         case .unreachable:
           (
             .temporary,
@@ -40,6 +41,6 @@ extension Invitation {
   }
 
   static func needlessHint(_ option: String) -> String {
-    "the store already has a database; to start with that database, leave out \(option)"
+    "the store already has a database; to keep using that database, leave out \(option)"
   }
 }

@@ -72,7 +72,8 @@ struct KnownNodes {
     check.heardNodes = { Array(nodes.values) }
     check.onUnknownCopies = {
       Messages.warning(
-        "cannot check whether the member holds the last replica of a version, because blocks of the view are missing")
+        "cannot check whether this member holds the only copy of some model's "
+          + "files, because this node lacks blocks of the view")
     }
     return check
   }
@@ -115,8 +116,8 @@ struct KnownNodes {
       return warnings
     }
     warnings += try check.membersThatCopyViews().filter { $0 != leaving }.map {
-      "\(beside(options.text($0))) runs an earlier release, which copies the database when the indexers "
-        + "change: it needs up to \(sizeText(2 * size)) of free disk space, or it stops signing"
+      "\(beside(options.text($0))) needs up to \(sizeText(2 * size)) of free disk space, or it will stop "
+        + "signing: it runs an earlier release, which copies the database when the indexers change"
     }
     return warnings
   }

@@ -88,5 +88,5 @@ extension Definition {
     + "members; copy a program that is not pinned to that path yourself"
   private static let programAdvice =
     "copy the executable into the programs folder of every member's store: a node "
-    + "waits at the first operation whose program is missing"
+    + "pauses when it reaches an operation whose program is missing"
 }

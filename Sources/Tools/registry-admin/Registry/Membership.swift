@@ -132,8 +132,8 @@ struct Membership {
     }
     if change == .remove, plan.isPending {
       Messages.hint(
-        "the removed node has never written anything; if it starts writing later, it becomes "
-          + "an indexer despite this removal, and you must remove it again")
+        "the removal may not last, because the removed node has never written anything: if that node "
+          + "starts writing later, it still becomes an indexer, and you must remove it again")
     }
     access?.warn(plan.nodes)
   }

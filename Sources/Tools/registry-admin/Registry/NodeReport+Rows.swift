@@ -114,7 +114,7 @@ extension NodeReport {
     addStopVerdicts(to: &rows, options)
     if let reach = status.live?.reach { rows.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {
-      rows.add("turned away", "\(counted(count, "client")) since the start: too many connected through the DHT at once")
+      rows.add("turned away", "\(counted(count, "client")) since the node started (too many DHT connections at once)")
     }
     // The wait for a peer names each of them with its state.
     let waitsForPeer = status.waits.contains { $0.knownReason == .peer }
@@ -136,8 +136,8 @@ extension NodeReport {
     let key = options.text(node.key)
     let advice =
       lost.map {
-        "`registry-admin rotate \(options.text($0.key)) \(key)` lets it "
-          + "replace the silent member that has the same name"
+        "`registry-admin rotate \(options.text($0.key)) \(key)` replaces the "
+          + "silent member of the same name with this new node"
       }
       ?? (status.members.contains { $0.key == node.key } ? "it was removed; " : "")
       + "`registry-admin add-writer \(key)` adds it"

@@ -59,7 +59,8 @@ extension RecoverQuorumCommand {
     case .witness(let key):
       ToolError(
         .temporary,
-        "the member \(nodes.beside(options.text(key))) may have blocks of this node's log that this node has lost",
+        "this node may have lost blocks of its own log, and the member "
+          + "\(nodes.beside(options.text(key))) may still have them",
         hint: "start both nodes, and run this command again when this node can "
           + "write; if that member is lost, name it as lost too")
     case .peerHasMoreOfLog:

@@ -61,13 +61,13 @@ extension RecoverQuorumCommand {
         ? ("the lost node comes", "it an indexer") : ("the lost nodes come", "them indexers")
       Messages.hint(
         "if \(returning) back, the \(plan.noun) automatically merges the writes that were "
-          + "made there, and you can use `add-writer` to make \(them) again"
+          + "made there. You can then use `add-writer` to make \(them) again"
           + (replacement.indexers.count > 1 ? "" : "; until then \(decider) is the only indexer"))
     } else {
       Messages.hint(
-        "some lost nodes may run software that does not support this recovery, and would stop if they came "
-          + "back; before you remove any of those nodes, run `registry-admin confirm\(try storeOption()) "
-          + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`"
+        "before you remove any lost node, run `registry-admin confirm\(try storeOption()) "
+          + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`. Some lost nodes might "
+          + "run software that does not support this recovery; such nodes would stop if they came back"
       )
     }
     try hintAtRemoval(plan)
@@ -101,12 +101,12 @@ extension RecoverQuorumCommand {
         "given up", "the writes of \(who) after block \(length) of its log, unless a remaining node has them")
     }
     if plan.hasGrants {
-      table.add("check", "`registry-admin grants`, since the writes given up may include revocations")
+      table.add("check", "`registry-admin grants`: revocations made at a lost node may be missing")
     }
     table.add(
       "changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get no more updates")
     table.add(
-      "first", "make sure that no lost node is running: it would sign writes separately until it reconnects")
+      "first", "make sure that no lost node is running: such a node would sign writes separately until it reconnects")
     table.add("instead", NodeWait.newAddressAdvice)
     try table.write(to: output)
   }
