@@ -75,7 +75,7 @@ struct StatusCommand: ParsableCommand {
       }
       try output.flush()
       if waitSynced, !report.isSynced {
-        Messages.warning("this node lacks some writes that are known to exist, and no connected peer has them")
+        Messages.warning("this node is missing some writes, and cannot fetch them because no connected peer has them")
       }
       if checksRelease { try ReleaseCheck(report).require() } else { ReleaseCheck(report).warn() }
       return try check(report)

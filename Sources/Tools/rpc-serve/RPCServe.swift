@@ -59,7 +59,8 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("key-file"),
     help: ArgumentHelp(
-      "Run without a store, and serve only shell commands. The file holds the server's secret key.", valueName: "file"))
+      "Run without a store, using the secret server key in this file, and serve only shell commands.", valueName: "file"
+    ))
   var keyFile: String?
 
   @Option(
@@ -85,7 +86,8 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("timeout"),
     help: ArgumentHelp(
-      "The time limit for a shell command's answer, and for open calls at shutdown.", valueName: "time"))
+      "How long to wait for a shell command to answer, and, at shutdown, for calls in progress to finish.",
+      valueName: "time"))
   // Not read from the settings: a timeout that users set for their own calls would end the server's commands.
   var timeout = DurationArgument(milliseconds: 30_000)
 
@@ -277,8 +279,8 @@ struct RPCServe: ToolCommand {
   }
 
   static let grantHint =
-    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes; if this node is new, "
-    + "first start it on a local address such as 127.0.0.1, and then run that command"
+    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes. That command needs an "
+    + "existing database: if this node is new, first start it on a local address such as 127.0.0.1"
 
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {
@@ -289,7 +291,8 @@ struct RPCServe: ToolCommand {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",
         hints: (keyFile == nil ? [Self.grantHint] : []) + [
-          "--allow-write KEY and --admin KEY let one caller write; `rpc-call --make-identity FILE` makes such a key",
+          "--allow-write KEY or --admin KEY lets the caller with that key write; "
+            + "`rpc-call --make-identity FILE` creates a caller key",
           "--rights FILE gives permissions to many callers, and you can edit the file while the node runs",
           "--open-write lets every caller write",
         ])

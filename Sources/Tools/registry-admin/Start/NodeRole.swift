@@ -30,7 +30,7 @@ struct NodeRole {
     isJoining = try node.joined() != nil && !isMember && !isRemoved && !node.base.isRecovering
     text =
       node.base.isRecovering
-      ? "a node that waits for peers to send back its log"
+      ? "a node that is recovering its own log from its peers"
       : node.base.isIndexer ? "an indexer" : isPlain ? "a plain writer" : "a node that is not a member"
   }
 }

@@ -24,7 +24,7 @@ struct OptionsCommand: ParsableCommand {
   @Option(
     name: .customLong("forget"), parsing: .unconditionalSingleValue,
     help: ArgumentHelp(
-      "Stop warning that the node no longer runs with this option, such as backup; repeatable.", valueName: "option"
+      "Turn off the warning that this option, such as backup, is no longer in use; repeatable.", valueName: "option"
     ),
     transform: SavedOptions.name)
   var forgotten: [String] = []
@@ -32,7 +32,8 @@ struct OptionsCommand: ParsableCommand {
   @Argument(
     parsing: .allUnrecognized,
     help: ArgumentHelp(
-      "Any option of `registry-admin run` to save; it replaces a saved option of that name.", valueName: "run options"))
+      "The options to save: any that `registry-admin run` takes. Each replaces a saved option of the same name.",
+      valueName: "run options"))
   var words: [String] = []
 
   func run() throws {
@@ -44,7 +45,7 @@ struct OptionsCommand: ParsableCommand {
     if let name = forgotten.first(where: { Protection(rawValue: $0) == nil }) {
       let names = Protection.allCases.map { $0.rawValue.dropFirst(2) }.joined(separator: ", ")
       throw ToolError(
-        .usage, "cannot forget \(name), because a node never warns when that option is missing",
+        .usage, "--forget turns off the warning about a missing option, but there is no such warning for \(name)",
         hint: "--forget accepts one of \(names)")
     }
     let given = try OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? []))

@@ -151,7 +151,7 @@ struct StartCommand: ParsableCommand {
         return "the node waits for " + report.nodes.beside(wait.aimed(from: report.keys.local).text)
       }
       let isCutOff = wait.text.firstRange(of: NodeWait.newClusterAdvice) != nil
-      return "the node waits for a majority of the indexers to add it"
+      return "the node is waiting for a majority of the indexers to add it as a member"
         + (isCutOff ? "; " + NodeWait.newClusterAdvice : "")
     }
   }

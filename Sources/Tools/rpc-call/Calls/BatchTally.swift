@@ -41,8 +41,8 @@ struct BatchTally {
 
   var summaryOfRepeats: String? {
     repeats.map {
-      "skipped \($0.count) of \(counted(count, "request")) as already sent with this idempotency key (the "
-        + "first in line \($0.firstLine)); to apply skipped requests again, use a new key"
+      "skipped \($0.count) of \(counted(count, "request")) as already sent with this idempotency key; the "
+        + "first skipped request is in line \($0.firstLine). To apply skipped requests again, use a new key"
     }
   }
 
@@ -52,7 +52,7 @@ struct BatchTally {
   func next(unanswered: UInt64? = nil) -> String? {
     if forbidsRepeat {
       return "do not resend requests that failed with the code \(PendingWrite.unknown) or "
-        + "\(PendingWrite.undecided): they may take effect anyway"
+        + "\(PendingWrite.undecided): they may have taken effect, or may still do so"
     }
     guard let first = first?.line ?? unanswered, lastGood > 0 else { return nil }
     if lastGood > first { return "the output lines with \"ok\":false show which input lines failed" }

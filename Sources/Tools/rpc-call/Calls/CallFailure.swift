@@ -75,8 +75,8 @@ extension CallFailure {
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
       hints = [
-        "JavaScript nodes, earlier releases and the --exec methods of "
-          + "rpc-serve support neither --consistency nor --once"
+        "--consistency and --once do not work with JavaScript nodes, with nodes of "
+          + "earlier releases, or with the --exec methods of rpc-serve"
       ]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }
@@ -84,19 +84,20 @@ extension CallFailure {
     if FailureCode(code) == .notWritable, message == "Not writable" {
       hints = [
         settings.statusHint("how to make the node a writer"),
-        "if no member is left, `registry-admin restore --store NEW --new-cluster BACKUP` makes a node that can write",
+        "if all members of the cluster are lost, start a new cluster from a backup: "
+          + "`registry-admin restore --store NEW --new-cluster BACKUP`",
       ]
     }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
         settings.hasKeptIdentity
-          ? "this caller's key is \(key); the server must give that key a permission, "
-            + "for example with `registry-admin grant NAME --key KEY`"
+          ? "this caller's key is \(key); ask the server's operator to give that key "
+            + "permission, for example with `registry-admin grant NAME --key KEY`"
           : settings.isOfStore
-            ? "rpc-call is using the key of the local store, which may only read and "
-              + "write records; use `registry-admin` to change the members"
-            : "this caller's key is \(key), and changes with every run; \(Identity.hint)"
+            ? "rpc-call is using the local store's caller key, which is allowed only to read and "
+              + "write records; to change the members, use `registry-admin`"
+            : "this caller's key is \(key), but it is temporary: each run uses a new key; \(Identity.hint)"
       ]
     }
     return ToolError(status, text, hints: hints)

@@ -50,8 +50,8 @@ final class Load: Sendable {
     let servers = servers.withLock { $0 }
     guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
     guard !servers.hasUnnamedWrites else {
-      return "this load cannot be undone on its own, because a server did not record which writes belong to "
-        + "the load; for other ways to undo writes, see the command diff in hdb-view(1)"
+      return "this load cannot be undone separately from other writes, because a server did not record which "
+        + "writes belong to it; for other ways to undo writes, see \"diff\" in hdb-view(1)"
     }
     let count = servers.called.count
     let shared = isResumed ? sharedName.withLock { $0 } : nil
@@ -61,8 +61,8 @@ final class Load: Sendable {
     let limit =
       shared == nil
       ? ""
-      : "; the undo also covers earlier runs with this idempotency key, but only those that ran "
-        + "on a terminal, began with the same request and called the same node"
+      : ". The undo also covers an earlier run with this idempotency key, if that run was on a "
+        + "terminal, began with the same request and called the same node"
     guard count > 1 else {
       return (isOfStore ? "" : "at the node that was called, ") + "\(command) prints the writes that undo this load"
         + limit

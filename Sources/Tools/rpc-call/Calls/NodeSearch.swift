@@ -38,7 +38,9 @@ enum NodeSearch {
     }
     if status == ExitStatus.temporary.rawValue, servers.count > 1 {
       throw ToolError(
-        .temporary, "asked \(servers.count) servers for the nodes of the database, but found no node that accepts calls"
+        .temporary,
+        "found no node of the database that accepts calls, after asking "
+          + "\(servers.count) servers for their lists of nodes"
       )
     }
     if status != 0 { exit(status) }

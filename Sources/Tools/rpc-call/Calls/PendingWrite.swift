@@ -15,7 +15,9 @@ enum PendingWrite {
     RPCError.Cause(
       "the request got no answer, and was not retried: it may have taken effect, or may still do so", code: unknown))
 
-  static let lookFirst = "sending the request again could change the result: check the records before you retry"
+  static let lookFirst =
+    "the write may already have taken effect, and repeating it could "
+    + "change the records again: check them before you retry"
 
   static let note =
     "the outcome is not known yet: pass --wait-signed to wait for it, or "
@@ -32,8 +34,8 @@ enum PendingWrite {
   }
 
   static func warning(ofRefusing writes: String) -> String {
-    "judging by its current records, the node expects \(writes) to be refused; "
-      + "the final order of the writes may still change that"
+    "the node expects \(writes) to be refused, judging by its current records; the "
+      + "outcome may still change until the order of the writes is final"
   }
 
   static func hint(_ ticket: [UInt8]) -> String {

@@ -161,11 +161,12 @@ struct ServerLink {
     guard lastCause == .hangUp else {
       if settings.isOfStore {
         return
-          "the node of this store may not be running: \(here: "registry-admin status") "
-          + "shows its state, and \(here: "registry-admin start") starts it"
+          "the node of this store may not be running, or may be waiting for a majority of the indexers: "
+          + "\(here: "registry-admin status") shows its state, and \(here: "registry-admin start") starts a "
+          + "stopped node"
       }
       return settings.servers.count == 1
-        ? "check that the server is running; \(here: "rpc-call --ping") with the same server shows more details" : nil
+        ? "check that the server is running; for more details, run \(here: "rpc-call --ping") against that server" : nil
     }
     guard settings.hasKeptIdentity else {
       return "the server is running, but closes the connection; its log messages may say why"

@@ -136,7 +136,8 @@ struct BinaryCoding: MethodCoding {
     case .bytes:
       guard let json else { return [] }
       guard let text = json["value"]?.string, let bytes = Hex.decode(text) else {
-        throw FormError("expected {\"value\": bytes in hex}, because no request type was given with --request")
+        throw FormError(
+          "without a type given by --request, the request must have the form {\"value\": \"BYTES IN HEX\"}")
       }
       return bytes
     case .type(let name, let encoding):

@@ -125,10 +125,13 @@ struct DatabaseCoding: MethodCoding {
       let resolution = try Resolution(json, in: definition, .blank)
       if let resolution {
         guard !form.isAtomic else {
-          throw FormError("--atomic cannot combine repairs or dismissals of conflicts; send each separately")
+          throw FormError(
+            "--atomic does not work with requests that repair or dismiss a "
+              + "conflict; send each such request separately")
         }
         guard form.isPlain || !resolution.changes.isEmpty else {
-          throw FormError("the dismissal of a conflict has no records to return")
+          throw FormError(
+            "this request only dismisses a conflict and changes no records, so there are no records to return")
         }
         isRepeatable = false
       }

@@ -184,14 +184,16 @@ final class MethodLookup {
   var hints: [String] {
     if hasNoAnswer, isOfRegistry {
       return [
-        "no server answered, so rpc-call assumed that the database is a registry, "
-          + "and checked the request against a registry's schema"
+        "no server answered, so the database's schema is unknown; rpc-call checked the "
+          + "request against the built-in schema of a registry instead"
       ]
     }
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []
     if settings.servers.isEmpty {
-      return near + ["the methods of a database other than a registry are known only to its server: pass --server"]
+      return near + [
+        "without a server, rpc-call knows only the methods of a registry; for any other database, pass --server"
+      ]
     }
     return definition == nil ? near : near + ["\(database) has: \(names.joined(separator: ", "))"]
   }

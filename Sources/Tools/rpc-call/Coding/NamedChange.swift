@@ -24,8 +24,8 @@ struct NamedChange: Sendable {
 
   var warnings: [String] {
     change.fieldsThatStoreActions.map {
-      "the object given for the field \($0) is stored literally: set, add and conditions inside "
-        + "it are not evaluated; for compare-and-swap, write "
+      "the object in the field \($0) is stored as plain data, so any \"set\", \"add\" or "
+        + "condition in it has no effect; for compare-and-swap, write "
         + "\(JSON.string($0)):NEW,\"\(PatchSection.conditions.rawValue)\":{\(JSON.string($0)):{\"eq\":OLD}}"
     }
   }

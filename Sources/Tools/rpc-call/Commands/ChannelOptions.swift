@@ -39,8 +39,8 @@ struct ChannelOptions: ParsableArguments {
   /// - Parameter offers: the channels that the server has opened by itself.
   static func hint(offers: [RPCChannel]) -> String {
     guard !offers.isEmpty else {
-      return "try another channel with --channel and --channel-id; the server may also "
-        + "require an --identity that it knows, or accept no calls at all"
+      return "the server may use another channel (set it with --channel and --channel-id), may accept only "
+        + "callers that it knows (pass --identity), or may accept no calls at all"
     }
     return "the server offers " + offers.map { "`\(arguments(for: $0))`" }.joined(separator: " and ")
   }

@@ -46,7 +46,7 @@ struct ListCall {
     guard let collection = (coding as? DatabaseCoding)?.listed else {
       if try lookup.adoptEntryQuery() || lookup.reconsider(fitsNothing: true) { return try run(argument) }
       throw ToolError(
-        .usage, "--where and the other query options work only with the methods list-COLLECTION",
+        .usage, "--where and the other query options work only with a method whose name has the form list-COLLECTION",
         hint: "in a registry, use the method list-entries, at a node of release 0.3.0 or later")
     }
     var (request, query): (JSONObject, Query)

@@ -176,8 +176,8 @@ struct RPCCallTool: ToolCommand {
       isBatch || raw || write.isGiven || requestType != nil || replyType != nil || list.list.csv && output.json
     {
       throw ValidationError(
-        "these options cannot be combined: query options, such as --where, exclude --batch, --raw, "
-          + "--request, --response and the options for writes, and --csv excludes --json")
+        "conflicting options: query options, such as --where, cannot be combined with --batch, --raw, "
+          + "--request, --response or options for writes; --csv cannot be combined with --json")
     }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
     try hyperschema.validate(folder: schema, option: "--schema")

@@ -86,7 +86,8 @@ extension CallRequest {
   fileprivate func noteReplay() {
     if isReplayed {
       Messages.note(
-        "replayed: this request was already sent with the same idempotency key, so its first outcome still applies")
+        "replayed: this request was already sent with the same idempotency key, so it "
+          + "is not applied again, and the earlier outcome still holds")
     }
   }
 }

@@ -35,8 +35,9 @@ struct LoadAccount {
 
   func warnings(_ fields: [RequestField]) -> [String] {
     var found = emptyCounts.sorted { $0.key < $1.key }.map { place, count in
-      "the field \(fields[place].name) is empty in \(counted(count, "row")), and gets the value "
-        + "\(fields[place].standIn ?? "") there; only an optional field, whose type ends in ?, can stay empty"
+      "the field \(fields[place].name) is empty in \(counted(count, "row")), so the value "
+        + "\(fields[place].standIn ?? "") is stored instead; only an optional field, whose type ends in ?, can "
+        + "stay empty"
     }
     if let (count, line) = repeats {
       found.append(
@@ -44,6 +45,10 @@ struct LoadAccount {
           + "the same key; the first such duplicate is in line \(line)")
     }
     return found
-      + (hasUnchecked ? ["only the first \(Self.maximumKeyCount) keys were checked for duplicates in later rows"] : [])
+      + (hasUnchecked
+        ? [
+          "some duplicate keys may not be reported: rows were compared only with "
+            + "the first \(Self.maximumKeyCount) distinct keys"
+        ] : [])
   }
 }

@@ -35,8 +35,8 @@ struct RequestMembers {
       doubtful.append(name)
       if name.field == nil, coding.kind.effect != .reads, PatchSection.isMeant(by: name.text, value) {
         refusal =
-          "there is no field \(name.text); if you meant \".if\" or \".merge\", "
-          + "use exactly that spelling, and only in a patch"
+          "there is no field \(name.text); if you meant the \".if\" or \".merge\" section of a "
+          + "patch, spell it exactly so; other requests have no such sections"
       }
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }

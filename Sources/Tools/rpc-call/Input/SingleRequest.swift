@@ -37,8 +37,8 @@ struct SingleRequest {
     }
     if method.hasPrefix("put-"), StandardInput.kind == S_IFIFO {
       warning =
-        "ignoring the pipe on standard input, and putting an empty record; give the "
-        + "record as an argument, or pass --batch to read the pipe"
+        "no record was given as an argument, so an empty record is sent, and the pipe on "
+        + "standard input is ignored; pass --batch to read records from the pipe"
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }

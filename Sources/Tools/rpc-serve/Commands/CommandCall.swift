@@ -78,7 +78,7 @@ extension CommandFailure {
     case .tooLarge(let limit): Self.error("the command wrote more than \(limit) bytes", "TOO_LARGE")
     case .busy: Self.error("too many calls wait for the command", "BUSY")
     case .unstarted: Self.error("the call waited too long for the command, and was never passed to it", "BUSY")
-    case .abandoned: Self.error("the caller has given up", "ABANDONED")
+    case .abandoned: Self.error("the caller stopped waiting for the answer", "ABANDONED")
     case .ended: Self.error("the command ended before it answered", "COMMAND_FAILED")
     case .stopping: Self.error("the server is stopping", "STOPPING")
     case .malformed(let text): Self.error("the command wrote an invalid answer: \(text)", "COMMAND_FAILED")

@@ -23,12 +23,12 @@ enum LineProtocol {
   static func answer(_ line: [UInt8]) throws(CommandFailure) -> [UInt8] {
     guard let object = try? JSON(parsing: WindowsText.unmarked(line)) else { throw .malformed("not JSON") }
     if let text = object["value"]?.string {
-      guard let value = Hex.decode(text) else { throw .malformed("the field value is not hex") }
+      guard let value = Hex.decode(text) else { throw .malformed("the field \"value\" must be a string of hex digits") }
       let limit = CommandCall.maximumReplyByteCount
       if value.count > limit { throw .tooLarge(limit: limit) }
       return value
     }
-    guard let error = object["error"] else { throw .malformed("it has neither the field value nor the field error") }
+    guard let error = object["error"] else { throw .malformed("expected the field \"value\" or the field \"error\"") }
     if let text = error.string { throw .refused(RPCError.Cause(text, code: "COMMAND_FAILED")) }
     throw .refused(
       RPCError.Cause(error["message"]?.string ?? "the call failed", code: error["code"]?.string ?? "COMMAND_FAILED"))

@@ -16,7 +16,8 @@ struct FetchingOptions: ParsableArguments {
   @Option(
     name: .customLong("upstream-refresh"),
     help: ArgumentHelp(
-      "How long to wait before asking the upstream hub about a branch again, or never (default: 10m).",
+      "How long to wait before checking the upstream hub again for changes "
+        + "to a branch: a duration, or never (default: 10m).",
       valueName: "time")
   )
   var refresh: String?
@@ -36,7 +37,8 @@ struct FetchingOptions: ParsableArguments {
     where isGiven && upstream.address == nil { throw ValidationError("\(name) needs --upstream") }
     if upstream.address != nil, patterns.isEmpty {
       throw ValidationError(
-        "--upstream requires --upstream-allow with the models that may be fetched: 'OWNER/*', or '*' for all")
+        "--upstream requires --upstream-allow, which says which models may be "
+          + "fetched: give 'OWNER/*', or '*' for all models")
     }
     if let odd = patterns.first(where: {
       $0.isEmpty || $0.hasSuffix("/") || $0.contains { $0.isWhitespace || ",@:".contains($0) }

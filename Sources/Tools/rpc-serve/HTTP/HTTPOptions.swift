@@ -37,7 +37,8 @@ struct HTTPOptions: ParsableArguments {
   @Option(
     name: .customLong("http-read"),
     help: ArgumentHelp(
-      "Who may read over HTTP. By default, readers need a token only if other machines can reach the server.",
+      "Who may read over HTTP: anyone, or only clients with a token. By default, a "
+        + "token is needed only if other machines can reach the server.",
       valueName: "who"))
   var readers: Readers?
 
