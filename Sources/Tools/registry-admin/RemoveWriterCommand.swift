@@ -14,7 +14,10 @@ struct RemoveWriterCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Remove the member even if too few indexers would be up, or it holds the last replica of a model's version.")
+    help: """
+      Remove the member even if too few indexers would be up, or if the \
+      member holds the last replica of a model's version.
+      """)
   var isForced = false
 
   @Argument(help: "The member's local key or name, as `registry-admin status` prints it.")

@@ -10,7 +10,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("as-writer"),
-    help: "Also print the command to run so that the restored node replaces the old node as a member."
+    help: "Also print the command that makes the restored node a member in place of the old node."
   )
   var asWriter = false
 
@@ -21,7 +21,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("new-cluster"),
-    help: "After the loss of all nodes: create a node that is the only indexer; needs --force.")
+    help: "Start a new cluster after all nodes were lost, with the restored node as its only indexer; needs --force.")
   var isNewCluster = false
 
   @Option(
@@ -33,7 +33,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Confirm that the old node will never run again; with --new-cluster, that no old node will.")
+    help: "Confirm that the old node will never run again. With --new-cluster, confirm this for all old nodes.")
   var isForced = false
 
   @Flag(

@@ -8,7 +8,9 @@ struct RotateCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("dry-run"), help: "Show the quorum before, during and after the change, and change nothing.")
+  @Flag(
+    name: .customLong("dry-run"),
+    help: "Show how many votes are needed before, during and after the replacement, and change nothing.")
   var isDryRun = false
 
   @Flag(
@@ -25,8 +27,8 @@ struct RotateCommand: AuditedCommand {
   @Option(
     name: .customLong("seen-within"),
     help: ArgumentHelp(
-      "If this node is not running, estimate who is up: a member counts as up if its last log "
-        + "entry arrived within this time of the newest log entry in the store.",
+      "If this node is not running, assume that a member is up if its last log entry "
+        + "arrived at most this long before the store's newest log entry.",
       valueName: "time"))
   var window: DurationArgument?
 

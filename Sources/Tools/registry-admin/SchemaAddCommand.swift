@@ -31,7 +31,8 @@ struct SchemaAddCommand: AuditedCommand {
     } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
         .usage, "\(table.source) is a schema file, which already defines its names and types",
-        hint: "\(option) applies only to tables: pass it to `registry-admin schema infer FILE`")
+        hint: "leave out \(option): it applies only when a schema is inferred from a "
+          + "table, as by `registry-admin schema infer FILE`")
     }
     let addition = try Description(json, name: table.source)
     try job.perform { try addition.added(to: DescriptionFile.editable($0)) }

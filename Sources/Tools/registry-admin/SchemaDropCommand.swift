@@ -21,8 +21,8 @@ struct SchemaDropCommand: AuditedCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Refuse to drop the collection if its records have changed since this position "
-        + "in the change feed, which must be signed (default: now).",
+      "Refuse to drop the collection if its records have changed since this "
+        + "signed position in the change feed (default: now).",
       valueName: "position"))
   var ifUnchangedSince: String?
 
@@ -104,8 +104,8 @@ struct SchemaDropCommand: AuditedCommand {
         .refused,
         "the programs of these operations may use the collection \(found.name): "
           + "\(present.programs.map(\.operation).joined(separator: ", "))",
-        hint: "--force drops the collection anyway; calls of programs that use the collection are then refused, "
-          + "unless you create a new collection of that name, which they would then use")
+        hint: "--force drops the collection anyway. Calls of programs that use it are then refused. If you later "
+          + "create a collection with the same name, the programs use the new collection")
     }
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
     // Without a condition, a drop from a site that is cut off would delete what the others have written meanwhile.
@@ -126,8 +126,8 @@ struct SchemaDropCommand: AuditedCommand {
     }
     for key in silent {
       Messages.warning(
-        "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): "
-          + "if it has unsent writes to the collection \(plan.name), they will be refused")
+        "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): any "
+          + "writes to the collection \(plan.name) that this member has not sent yet will be refused")
     }
     if !silent.isEmpty {
       Messages.hint("once a silent member is back, \(here: "ab-linearize conflicts") lists its refused writes")
@@ -140,8 +140,8 @@ struct SchemaDropCommand: AuditedCommand {
     guard let state = try node.signedRecords(at: position) else {
       throw ToolError(
         .refused,
-        "this node has no signed state at position \(text): the position is not signed yet, "
-          + "was deleted by compaction, or belongs to a different history",
+        "this node has no signed state at position \(text): the position is not signed yet, was "
+          + "deleted by compaction, or is not part of this database's history",
         hint: "\(here: "hdb-view info") shows the signed length")
     }
     return state

@@ -20,8 +20,8 @@ enum Recovery {
         NodeWait.newAddressAdvice,
         (try? node.isWriter()) == true
           ? "if the peers are lost for good, \(here: "registry-admin recover-quorum --force") "
-            + "continues without them; if a peer later returns with more blocks of this node's "
-            + "log, that log is frozen and accepts no more blocks"
+            + "continues without them. The risk: if a peer later returns with a longer copy of this "
+            + "node's log, this node can never append to its log again"
           : NodeWait.recoveryAdvice,
       ])
   }

@@ -15,7 +15,9 @@ extension RotateCommand {
     case .noMajority(let quorum): stranding(plan, quorum)
     case .successorDown:
       ToolError(
-        .refused, "the new node \(text(plan.new, plan)) is not up, and its vote would be needed immediately",
+        .refused,
+        "the new node \(text(plan.new, plan)) is not up, but it must be: it would "
+          + "become an indexer as soon as it replaces the old member",
         hints: [
           "first start the new node \(text(plan.new, plan)); its state is: \(plan.evidence.text(plan.new))",
           "--force replaces the member anyway; if too few indexers are up, writes are no longer signed",
@@ -66,9 +68,9 @@ extension RotateCommand {
       }
       if !unknown.isEmpty {
         hints.append(
-          "cannot tell whether these members are up, because they send no heartbeats: "
-            + "\(unknown.map { text($0, plan) }.joined(separator: ", ")); make any write at this "
-            + "node, so that they vote if they are up, and try again")
+          "these members send no heartbeats, so they may or may not be up: "
+            + "\(unknown.map { text($0, plan) }.joined(separator: ", ")). To find out, make any write "
+            + "at this node, and try again: a vote on that write shows that a member is up")
       }
     } else {
       hints.append(

@@ -35,8 +35,9 @@ extension RotateCommand {
           plan.isPlain
             ? "Like the old one, the new node has no vote."
             : plan.isKnown
-              ? "The new node is an indexer; the database view key changes."
-              : "The new node becomes an indexer by itself once it has caught up; the database view key then changes.",
+              ? "The new node is an indexer. This changes the key of the database's view."
+              : "The new node becomes an indexer automatically once it has caught up. "
+                + "This will change the key of the database's view.",
           naming: names)
       } else {
         try output.line("The replacement of \(lost) by \(new) is recorded, but not in effect yet:", naming: names)

@@ -74,8 +74,8 @@ struct Setup {
     if let checkpoint, try node.cannotReach(checkpoint: checkpoint) {
       throw ToolError(
         .refused,
-        "the key given to --system belongs to another cluster: this node has started "
-          + "a cluster of its own, of which it is the only member",
+        "this node cannot join the cluster whose key was given to --system, because the node has "
+          + "already started a separate cluster, with itself as the only member",
         hint: Invitation.needlessHint("--system"))
     }
     try perform(setup, on: node, holding: schema.definition)
@@ -105,26 +105,27 @@ struct Setup {
     }
     if let file = founding.schema, let own = schema.own, own.name == Definition.registry.name, !own.isRegistry {
       Messages.warning(
-        "the schema file \(file) uses the namespace \(own.name), but that does "
-          + "not make this database a registry: it has no models")
+        "this database is not a registry and cannot hold models, although the "
+          + "schema file \(file) uses the namespace \(own.name)")
       Messages.hint(
-        "to extend a registry, create one in another store without --schema, and run "
-          + "`registry-admin schema set \(SafeText.word(file))`")
+        "to get a registry with your own collections, first create a registry in another store, without "
+          + "--schema; then run `registry-admin schema set \(SafeText.word(file))` on that store")
     }
     schema.own?.warnOfMissingPrograms(in: path)
     if node.isPrivacyUnknown {
       Messages.warning(
-        "the node refuses unknown peers, because the store's secrets do not record which "
-          + "registry the node belongs to, or whether that registry is private")
+        "the node refuses unknown peers as a precaution, because its registry may be private: the "
+          + "store's secrets do not record which registry it is, or whether it is private")
       if keys.local == keys.base {
         Messages.hint(
-          "if this node had joined the registry instead of creating it, delete the new store.db, and run "
-            + "\(here: "registry-admin init --base KEY") with the registry's base key"
+          "if this node originally joined a registry that another node created, delete the newly created file "
+            + "store.db, and run \(here: "registry-admin init --base KEY") with that registry's base key"
         )
       }
       Messages.hint(
-        "start the node with --peer, so that a member can tell it whether the registry is private; if no "
-          + "member answers, run \(here: "registry-admin privacy public") once the node can write again"
+        "start the node with --peer, so that it learns from a member whether the "
+          + "registry is private. If no member answers, wait until the node accepts writes "
+          + "again, and run \(here: "registry-admin privacy public")"
       )
     }
     guard !options.json else { return }
@@ -164,10 +165,12 @@ struct Setup {
   private func refuseToHideCopy(in store: Corestore) throws {
     guard try store.has(name: RegistryView.name) else { return }
     throw ToolError(
-      .refused, "the store holds records that `hdb-view apply` has copied, and a new database would hide them",
+      .refused,
+      "the store holds a copy of records, made by `hdb-view apply`; if a database were created "
+        + "in this store, the tools would read that database instead of the copy",
       hints: [
-        "to run a node, choose another folder with --store; with --base or "
-          + "--join, the node gets the records from its peers",
+        "to run a node, choose another folder with --store; add --base or --join if "
+          + "the node should fetch the records from an existing cluster",
         "\(here: "registry-admin init") creates a database here anyway",
       ])
   }
@@ -194,7 +197,8 @@ struct Setup {
 
   private static func role(of node: RegistryNode, isPlain: Bool) -> String {
     if node.base.isRecovering {
-      return "My database is lost, and I may have written before. I wait for my peers to send back my log."
+      return "I have lost my database, which may have held writes of my own. I "
+        + "am waiting for my peers to send back my log."
     }
     if node.base.isIndexer { return "I am an indexer in the autobase." }
     return isPlain
@@ -212,7 +216,7 @@ struct Setup {
     do {
       guard try setup.perform(on: node, holding: found) == .earlier else { return }
       Messages.note(
-        "\(file) is an earlier version of the schema; "
+        "the file \(file) holds an earlier version of the schema; "
           + "\(here: "registry-admin schema show") prints the current version")
     } catch let mismatch as NodeSetup.Mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"

@@ -44,10 +44,10 @@ struct ProgramDownload {
     if let (peer, _) = answers.first(where: { $0.answer == .mended }) {
       throw ToolError(
         .refused,
-        "the node \(peer.name) does not run the pinned program, but a "
-          + "replacement for it, the file \(request.name).mended",
-        hint: "that file is not pinned and cannot be fetched, so copy it from that "
-          + "node into \(StorePrograms.folder(ofStore: directory))")
+        "the node \(peer.name) runs a corrected version of the program, the file "
+          + "\(request.name).mended, instead of the version whose hash is in the schema",
+        hint: "the corrected file cannot be fetched, because the schema has no hash for it; copy the "
+          + "file from that node into \(StorePrograms.folder(ofStore: directory))")
     }
     // A peer that has not answered may only be slow.
     for (peer, _) in answers.filter({ $0.answer == .found }) + answers.filter({ $0.answer == nil }) {

@@ -26,8 +26,8 @@ struct SchemaJob {
       name: .customLong("force"),
       help:
         """
-        Proceed even if members lack a program that the schema needs or, when you drop a \
-        collection, if programs or writes may still use that collection.
+        Proceed even if members lack a program that the schema needs. Drop a \
+        collection even if programs or writes may still use it.
         """)
     var isForced = false
 
@@ -109,7 +109,7 @@ struct SchemaJob {
     let present = try node.newestDefinition()
     guard !present.isRegistry || description.namespace == present.name else {
       throw ToolError(
-        .refused, "the store holds a registry, so a schema that extends it must have the namespace registry",
+        .refused, "the schema must have the namespace \"registry\", because the database in this store is a registry",
         hints: [
           "\(here: "registry-admin schema show") prints a schema to begin with; \(Self.adding)",
           "`registry-admin init --schema FILE` creates a database of your own, in another store",
@@ -122,7 +122,8 @@ struct SchemaJob {
       throw DescriptionError(error.kind, error.description, hints: [Self.adding])
     } catch let error as DescriptionError where error.kind == .incompatible && present.isChanged {
       let hint =
-        "another node may have changed the schema: \(here: "registry-admin schema show") prints version \(present.version)"
+        "your file may be out of date, if another node has changed the schema; "
+        + "\(here: "registry-admin schema show") prints the current schema (version \(present.version))"
       throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
     }
     if let operation = plan.change.operation {
@@ -151,8 +152,8 @@ struct SchemaJob {
     }
     guard !shortage.lacking.isEmpty else { return }
     let text =
-      "the schema adds a program, and a member that lacks it would stop when the program "
-      + "is called; as far as this node knows, \(shortage.text(name))"
+      "the schema adds a program that not all members have, and a member stops if it must run a "
+      + "program that it lacks. As far as this node knows, \(shortage.text(name))"
     guard !command.isForced else { return Messages.warning(text) }
     let lacked = definition.programs.filter { one in shortage.lacking.contains { $0.names.contains(one.fileName) } }
     let pins = Set(lacked.compactMap { one in one.pin.map { "\(one.fileName)=\(Hex.encode($0.bytes))" } }).sorted()
@@ -162,8 +163,8 @@ struct SchemaJob {
         lacked.allSatisfy { $0.pin != nil }
           ? "once one member has the program, run this at the other members: "
             + "registry-admin fetch-programs \(pins.joined(separator: " "))"
-          : "copy the executable into the programs folder of each such member's store, or "
-            + "pin its hash in the schema and use \(ProgramRequest.command)",
+          : "at each member that lacks the program, copy the executable into the store's folder \"programs\"; "
+            + "or add the program's hash to the schema, and use \(ProgramRequest.command)",
         "only running members can report their programs to this node; --force skips this check",
       ])
   }
@@ -191,11 +192,12 @@ struct SchemaJob {
             : "no node runs on this store, so the other nodes will not learn of the change: start the node",
           // The same command could drop a later collection of that name.
           change.droppedName.map {
-            "the request to drop the collection stays recorded; once it is signed, run "
-              + "\(here: "registry-admin schema drop \($0)"), which completes the drop, or fails if the request "
-              + "had no effect"
+            "the request to drop the collection stays recorded. Once it is signed, run "
+              + "\(here: "registry-admin schema drop \($0)") to complete the drop; that command fails if the "
+              + "request had no effect"
           }
-            ?? "afterwards, run this command again: it reports whether the change took effect, and fills new indexes",
+            ?? "afterwards, run this command again: it reports whether the "
+            + "change took effect, and builds any new indexes",
         ])
     }
   }

@@ -35,7 +35,7 @@ struct SpecificationFolder {
         .incompatible,
         "\(path(of: .schema)) requires hyperschema 1.\(release), but hypertools "
           + "builds and checks only files of hyperschema 1.22",
-        hint: "use the JavaScript builders for this folder")
+        hint: "build the files of this folder with the JavaScript modules instead")
     }
     if let database = try content(of: .database) {
       try Self.naming(path(of: .database)) {
@@ -95,8 +95,8 @@ struct SpecificationFolder {
     for (item, entry) in zip(file["schema"]?.array ?? [], definition.entries) {
       guard let id = item["id"]?.unsigned, id != entry.id else { continue }
       throw .malformed(
-        "\(entry.fullName) has id \(id), but its position in the list implies id "
-          + "\(entry.id): items of the list were moved or removed")
+        "items of the list \"schema\" were moved or removed: \(entry.fullName) has id "
+          + "\(id), but its position in that list implies id \(entry.id)")
     }
   }
 

@@ -43,7 +43,8 @@ struct GrantCommand: AuditedCommand {
     }
     if ClusterGrant.limits(rights), let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil }) {
       throw ValidationError(
-        "--right \(wide) allows reading everything, so it contradicts read:PREFIX; give each --right a prefix")
+        "--right \(wide) includes permission to read everything, so --right "
+          + "read:PREFIX would not limit reading; give each --right a prefix")
     }
     try MakeTokenCommand.check(name: name)
     try Self.refuseCredential(as: name)
@@ -89,14 +90,14 @@ struct GrantCommand: AuditedCommand {
     }
     if isFirst {
       Messages.note(
-        "this is the cluster's first grant: from now on, even callers on a "
-          + "node's own machine need a permission to write")
+        "this is the cluster's first grant, which ends open access for local callers: from now "
+          + "on, even a caller on a node's own machine needs permission to write")
     }
     try change.awaitSignatures(
       tickets.suffix(1),
       otherwise: key == nil
-        ? "no token was printed, so nobody can use this grant; run this "
-          + "command again when a majority of the indexers is up"
+        ? "the grant is unusable, because its token is printed only if the grant is signed in "
+          + "time; run this command again when a majority of the indexers is up"
         : "the grant takes effect once it is signed, unless you revoke it")
     let unheard = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grant")
     do { try write(grant, token, unheard.json) } catch let error as ToolError where key == nil {
@@ -118,8 +119,8 @@ struct GrantCommand: AuditedCommand {
     }
     if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
       Messages.note(
-        "the holder \(name) also keeps \(counted(count, "earlier grant")); to replace a holder's grants, "
-          + "first revoke them all, then make one grant with a --right for each permission"
+        "the holder \(name) still has \(counted(count, "earlier grant")) besides the new one. To replace a "
+          + "holder's grants, first revoke them all, then make one grant with a --right for each permission"
       )
     }
     if grant.isLimited, others.contains(where: { !$0.isLimited && !$0.hasExpired(at: now) }) {
@@ -137,7 +138,9 @@ struct GrantCommand: AuditedCommand {
   private func requireEnforceableLimit(at node: RegistryNode) throws {
     guard key == nil else {
       throw ToolError(
-        .usage, "a key cannot be limited to read:PREFIX, because any admitted key can replicate the whole database",
+        .usage,
+        "a caller key cannot be limited to read:PREFIX, because any key "
+          + "that may connect can copy the whole database",
         hint: "leave out --key to get a token, or give a --right that allows reading everything")
     }
     guard try node.newestDefinition().isRegistry else {

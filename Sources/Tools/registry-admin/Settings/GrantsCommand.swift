@@ -64,7 +64,8 @@ struct GrantsCommand: AuditedCommand {
     }
     if rows.isEmpty {
       Messages.note(
-        "the cluster has no grants; permissions from a node's own options or permissions file are not listed here")
+        "the cluster has no grants; permissions that a node gives through its "
+          + "options or its --rights file are not listed here")
     }
     if rows.contains(where: { $0.2 == .suspended }) { Messages.hint(Self.resumingHint) }
   }

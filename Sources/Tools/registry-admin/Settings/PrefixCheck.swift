@@ -19,8 +19,8 @@ enum PrefixCheck {
         types.allSatisfy({ type in ["uint", "int", "float", "bool"].contains(where: type.hasPrefix) })
       else { return }
       return Messages.warning(
-        "a permission with a prefix can match no record, because no collection of this database has a "
-          + "key that begins with a string; grant the permission write without a prefix")
+        "a prefix would match no record, because in no collection of this database is the first "
+          + "key field a string; grant the permission \"write\" without a prefix")
     }
     var names: [String] = []
     if let table = node.map({ VersionTable($0.records.bee) }) {

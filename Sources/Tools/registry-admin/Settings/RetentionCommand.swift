@@ -70,8 +70,9 @@ struct RetentionCommand: AuditedCommand {
     change.warn(ofPrefixes: rules.map(\.prefix.text))
     if keptCount == 1 {
       Messages.warning(
-        "with --keep-last 1, a large upload that fails after its first commit counts as the newest version, "
-          + "so the previous upload moves to the trash a day later; --keep-last 2 avoids this")
+        "--keep-last 1 is risky: a large upload that fails midway can leave an "
+          + "incomplete version as the newest one, and the last complete version then moves "
+          + "to the trash a day later. Use --keep-last 2 to avoid this")
     }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {

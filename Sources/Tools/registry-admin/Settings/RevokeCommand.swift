@@ -8,7 +8,7 @@ import ToolKit
 
 struct RevokeCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "revoke", abstract: "Revoke all grants of a holder at all nodes, even without a majority.")
+    commandName: "revoke", abstract: "Revoke all grants of a holder at all nodes; needs no majority of indexers.")
 
   @Argument(help: "The holder's name, as `registry-admin grants` lists it.")
   var name: String
@@ -55,8 +55,8 @@ struct RevokeCommand: AuditedCommand {
         "this node knows of no grant for the holder \(name); the revocation is recorded "
           + "anyway, in case such a grant is still on its way from another node",
         hint:
-          "\(here: "registry-admin grants") lists the names; permissions from a node's "
-          + "options or permissions file must be removed at that node"
+          "\(here: "registry-admin grants") lists the holders; permissions that a node gives "
+          + "through its options or its --rights file must be removed at that node"
       )
     }
     if !otherNames.isEmpty {

@@ -90,7 +90,8 @@ struct SettingChange: ParsableArguments {
     }
     while try !read(isSigned) {
       if NodeLock.holder(directory: try directory) != nil, patience.wait() { continue }
-      throw ToolError(.temporary, "the change is stored, but a majority has not signed it yet", hint: otherwise)
+      throw ToolError(
+        .temporary, "the change is stored, but a majority of the indexers has not signed it yet", hint: otherwise)
     }
     guard try read({ node in try tickets.allSatisfy { try node.records.refusal(of: $0) == nil } }) else {
       throw ToolError(
@@ -141,8 +142,8 @@ struct SettingChange: ParsableArguments {
           (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
         }
         Messages.warning(
-          "these nodes no longer receive changes from the private cluster, so "
-            + "they still accept its old grants; stop them: "
+          "stop these nodes, which still accept outdated grants because the "
+            + "private cluster no longer sends them changes: "
             + list.sorted().joined(separator: ", "))
       }
       return Unconfirmed(
