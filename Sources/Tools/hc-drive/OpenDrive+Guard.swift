@@ -34,9 +34,9 @@ extension OpenDrive {
         hints: [
           "to make the drive writable again, run `\(fetching)`, naming a peer "
             + "that has downloaded the drive's newest files",
-          "if no peer has the newest files, `hc-log truncate\(guardian.option) "
-            + "\(try guardian.word(for: drive.log)) \(version)` returns the drive to the last version before those "
-            + "files were written",
+          "if no peer has the newest files, "
+            + "`hc-log truncate\(guardian.option) \(try guardian.word(for: drive.log)) \(version)` returns the "
+            + "drive to the last version before those files were written",
         ])
     }
     try store.endDoubt(about: drive.contents())

@@ -7,7 +7,7 @@ extension BeeError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {
     case .logChanged:
-      ToolError(.temporary, "the view changed while it was read", hint: "try again")
+      ToolError(.temporary, "the view changed while it was being read", hint: "try again")
     case .invalidBlock(_, Hyperbee2.reason):
       ToolError(
         .incompatible, "the log is in the hyperbee2 format, which hdb-view cannot read",
@@ -24,7 +24,7 @@ extension BeeError: ToolErrorConvertible {
 extension DatabaseError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {
-    case .truncated, .changed: ToolError(.temporary, "the view changed while it was read", hint: "try again")
+    case .truncated, .changed: ToolError(.temporary, "the view changed while it was being read", hint: "try again")
     case .unknownRecordKind, .invalidKey: ToolError(.integrity, "a record of the view is damaged: \(self)")
     case .unknownCollection, .unknownIndexOrCollection, .unknownIndex, .invalidQuery: ToolError(.usage, "\(self)")
     default: ToolError(.incompatible, "\(self)")

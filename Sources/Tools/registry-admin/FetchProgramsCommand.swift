@@ -57,8 +57,8 @@ struct FetchProgramsCommand: AuditedCommand {
         "this list may be incomplete: later versions of the schema may need more programs, but the "
           + "node can read those versions only after the listed programs are installed")
       Messages.hint(
-        "to install only the programs listed here, run `registry-admin fetch-programs "
-          + "--store \(SafeText.word(directory)) \(found.joined(separator: " "))`")
+        "to install only the programs listed here, run "
+          + "`registry-admin fetch-programs --store \(SafeText.word(directory)) \(found.joined(separator: " "))`")
     }
     failures.dropLast().forEach(Messages.report)
     if let last = failures.last { throw last }

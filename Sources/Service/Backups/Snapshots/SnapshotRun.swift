@@ -61,8 +61,8 @@ package final class SnapshotRun {
         + "holds snapshots of another database (\(other.origin))"
       let remedy =
         "if this node should have the records of that database, restore them; otherwise move those snapshots "
-        + "away and back up again, or stop backing up to this folder and run `registry-admin backup "
-        + "--discontinue`"
+        + "away and back up again, or stop backing up to this folder and run "
+        + "`registry-admin backup --discontinue`"
       reporter.warning(text)
       reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
       entry.notice = text + ": " + remedy

@@ -45,8 +45,8 @@ struct JobCommands: ScheduledJobs {
       return nil
     }
     return "the earlier snapshots are missing from the backup folder \(folder), perhaps because its disk is not "
-      + "mounted; mount the disk, or start a new series of backups with `registry-admin backup --store "
-      + "\(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
+      + "mounted; mount the disk, or start a new series of backups with "
+      + "`registry-admin backup --store \(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
   }
 
   func backUp(store: String) -> JobResult {

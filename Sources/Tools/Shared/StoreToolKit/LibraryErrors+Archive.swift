@@ -26,7 +26,7 @@ extension ArchiveError: ToolErrorConvertible {
 extension LogExportError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {
-    case .truncated: ToolError(.temporary, "a log was truncated while it was exported", hint: "try again")
+    case .truncated: ToolError(.temporary, "a log was truncated while it was being exported", hint: "try again")
     case .damaged(let blocks, let detail):
       ToolError(
         .integrity, "blocks \(blocks.lowerBound) to \(blocks.upperBound - 1) of a log are damaged: \(detail)",

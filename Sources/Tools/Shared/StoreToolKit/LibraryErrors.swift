@@ -62,7 +62,7 @@ extension SessionError: ToolErrorConvertible {
         .integrity, "the store is damaged: \(text)", hint: "\(here: "hc-log verify") lists the damage and the remedies")
     case .invalidSignature: ToolError(.integrity, reason)
     case .snapshotNotAvailable:
-      ToolError(.temporary, "a log was truncated while it was read", hint: "try again")
+      ToolError(.temporary, "a log was truncated while it was being read", hint: "try again")
     case .atomConflict: ToolError(.temporary, reason, hint: "try again")
     default: ToolError(.usage, reason)
     }

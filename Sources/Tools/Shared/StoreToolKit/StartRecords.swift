@@ -67,7 +67,7 @@ package struct StartReader {
   private static let broken = ToolError(
     .integrity, "the stream begins with a signed state, but part of that state is missing",
     hint: "check whether a filter in the pipe dropped records, or whether the "
-      + "source store was compacted while it was read")
+      + "source store was compacted while it was being read")
 
   private var open: (system: Received, view: Received, first: UInt64?)?
 

@@ -84,8 +84,9 @@ package struct WriteGuard {
 
   /// How to write the logs of a lost store again.
   package static let keepingKeys =
-    "to keep the old keys, restore a backup that includes the secret keys: `registry-admin restore "
-    + "--store FOLDER --resurrect --force FILE` (for a registry, also pass --beyond LENGTH)"
+    "to keep the old keys, restore a backup that includes the secret keys: "
+    + "`registry-admin restore --store FOLDER --resurrect --force FILE` (for a registry, also pass --beyond "
+    + "LENGTH)"
 
   /// The name of a log, or else its key, ready for a shell.
   package func word(for log: Hypercore) throws -> String {

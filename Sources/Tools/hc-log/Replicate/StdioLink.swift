@@ -25,8 +25,8 @@ final class StdioLink {
       if isatty(descriptor) == 1 {
         throw ToolError(
           .usage, "standard \(name) is a terminal, but --stdio needs a pipe or a socket to another process",
-          hint: "for example: `socat EXEC:'hc-log replicate --stdio …' EXEC:'ssh "
-            + "HOST hc-log replicate --stdio --initiator …'`")
+          hint: "for example: "
+            + "`socat EXEC:'hc-log replicate --stdio …' EXEC:'ssh HOST hc-log replicate --stdio --initiator …'`")
       }
       if fcntl(descriptor, F_GETFL) < 0 { throw .system("cannot use standard \(name)", errno) }
     }

@@ -42,8 +42,9 @@ struct OwnLogs {
     Messages.warning("the restored store has new secrets, so it can read but never write to \(text)")
     if hasDrives {
       Messages.hint(
-        "to keep writing, copy a drive to a new drive, and give its readers the new key: `hc-drive get\(store) "
-          + "DRIVE -o FOLDER`, `hc-drive create\(store) NEW`, `hc-drive import\(store) FOLDER NEW`")
+        "to keep writing, copy a drive to a new drive, and give its readers the new key: "
+          + "`hc-drive get\(store) DRIVE -o FOLDER`, `hc-drive create\(store) NEW`, "
+          + "`hc-drive import\(store) FOLDER NEW`")
     }
     if hasLogs {
       Messages.hint(

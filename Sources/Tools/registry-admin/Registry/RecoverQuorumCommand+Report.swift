@@ -65,9 +65,10 @@ extension RecoverQuorumCommand {
           + (replacement.indexers.count > 1 ? "" : "; until then \(decider) is the only indexer"))
     } else {
       Messages.hint(
-        "before you remove any lost node, run `registry-admin confirm\(try storeOption()) "
-          + "\(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`. Some lost nodes might "
-          + "run software that does not support this recovery; such nodes would stop if they came back"
+        "before you remove any lost node, run "
+          + "`registry-admin confirm\(try storeOption()) \(plan.recovery.outdated.map { options.text($0) }.joined(separator: " "))`. "
+          + "Some lost nodes might run software that does not support this recovery; such nodes would stop if they "
+          + "came back"
       )
     }
     try hintAtRemoval(plan)

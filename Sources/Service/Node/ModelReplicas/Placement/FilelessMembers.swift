@@ -37,7 +37,7 @@ struct FilelessMembers: CustomStringConvertible {
     return "too few members can store files: a version needs \(needed) replicas, but can get only \(possible). "
       + "\(keys.joined(separator: ", ")) \(subject) either runs software that stores no files (such as a "
       + "JavaScript member) or has never connected to a node. Add members with --drives until they are the "
-      + "majority, or remove \(vote) with `registry-admin add-writer --no-vote "
-      + "\(keys.count == 1 ? keys[0] : "KEY")`"
+      + "majority, or remove \(vote) with "
+      + "`registry-admin add-writer --no-vote \(keys.count == 1 ? keys[0] : "KEY")`"
   }
 }

@@ -101,8 +101,8 @@ package final class RestoreCheck {
         .otherCluster,
         "\(name) to disconnect: that peer's cluster was restored from a backup of this cluster, so the two "
           + "clusters exchange no data. If the restore was only a test, stop the peer. To join the restored "
-          + "cluster and lose everything written here since the backup, restart this node with `registry-admin "
-          + "start --system \(KeyIdentifier.encode(theirs.core.key))`")
+          + "cluster and lose everything written here since the backup, restart this node with "
+          + "`registry-admin start --system \(KeyIdentifier.encode(theirs.core.key))`")
     }
   }
 

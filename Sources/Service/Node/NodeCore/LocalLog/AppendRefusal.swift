@@ -22,8 +22,8 @@ package struct AppendRefusal: Error, CustomStringConvertible {
       "let the node's peers connect (pass --peer if they have new addresses); if all peers are lost for good, "
         + "run `registry-admin recover-quorum --force` with the names of the lost indexers"
     case .frozen:
-      "replace this node: start it with an empty store, and run `registry-admin "
-        + "rotate` at another member, with this node's old key"
+      "replace this node: start it with an empty store, and run "
+        + "`registry-admin rotate` at another member, with this node's old key"
     case .refused:
       "start this node with an empty store, so that it gets new keys; if the other "
         + "node is gone, run `registry-admin adopt --force` instead"

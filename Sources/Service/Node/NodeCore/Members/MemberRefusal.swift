@@ -113,8 +113,8 @@ package struct MemberRefusal: Error {
           ? "then run this command at a running node to which these indexers are connected"
           : "these connected peers send no heartbeats and have no permission: "
             + "\(strangers.map(text).joined(separator: ", "))",
-        "\(force) makes the database private anyway; `registry-admin privacy "
-          + "public` makes it public again, even without a majority",
+        "\(force) makes the database private anyway; "
+          + "`registry-admin privacy public` makes it public again, even without a majority",
       ]
     case .notAWriter: ["`registry-admin status` lists the writers"]
     case .alreadyLeaving: ["`registry-admin status` shows what the removal is waiting for"]
@@ -125,8 +125,8 @@ package struct MemberRefusal: Error {
       ]
     case .viewDiffers:
       [
-        "give that node the same programs as the other members, and try again; `registry-admin "
-          + "status` at that node shows the operation at which the views differ"
+        "give that node the same programs as the other members, and try again; "
+          + "`registry-admin status` at that node shows the operation at which the views differ"
       ]
     case .tooOld: ["upgrade that node first"]
     case .missingProgram:

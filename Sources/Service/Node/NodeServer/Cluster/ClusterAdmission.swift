@@ -82,8 +82,8 @@ struct ClusterAdmission {
     case .noMajority(let quorum) where quorum.phase == .before:
       throw Refusal(
         text: "no majority of the indexers is up; start the indexers that are down. If their stores "
-          + "are lost, run this at one member instead: `registry-admin recover-quorum "
-          + "\(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
+          + "are lost, run this at one member instead: "
+          + "`registry-admin recover-quorum \(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
     case .changing, .noMajority, .successorDown:
       // These objections end with the change in progress: the removal of silent members leaves the others a majority.
       return
