@@ -42,8 +42,8 @@ import Testing
     let names = try store.schemaDifferences().map(\.description)
     #expect(
       names == [
-        "the trigger evil was not created by hypertools", "the view look was not created by hypertools",
-        "the table their \"own\" one was not created by hypertools",
+        "the SQLite trigger evil was not created by hypertools", "the SQLite view look was not created by hypertools",
+        "the SQLite table their \"own\" one was not created by hypertools",
       ])
     #expect(try Corestore.restoreSchema(directory: directory.path).count == 3)
     #expect(try store.schemaDifferences() == [])

@@ -76,7 +76,7 @@ extension CallFailure {
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
       hints = [
         "--consistency and --once do not work with JavaScript nodes, with nodes of "
-          + "earlier releases, or with the --exec methods of rpc-serve"
+          + "earlier releases, or with methods of `rpc-serve --exec`"
       ]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }

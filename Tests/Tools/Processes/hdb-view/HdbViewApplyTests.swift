@@ -44,7 +44,7 @@ import Testing
     let elsewhere = Store()
     let applied = try apply(registry.records(), to: elsewhere, "--json")
     #expect(applied.status == 0, "\(applied.messages)")
-    #expect(applied.messages.contains("ignored 1 operation: the operation id is unknown"))
+    #expect(applied.messages.contains("ignored 1 operation: the type of operation is unknown"))
     let own = try info(registry.store)
     try expectSame(own, info(elsewhere))
     #expect(try JSON(parsing: applied.lines[0])["treeHash"] == own["treeHash"])

@@ -91,7 +91,7 @@ import Testing
     #expect(checked.status == 1)
     #expect(
       checked.text.contains(
-        "the rest of the log of \(cluster[1].name), which is rejected: the log has two conflicting signatures"))
+        "the rest of the log of \(cluster[1].name), which is rejected: its writer signed two conflicting histories"))
     #expect(try store.run("ab-linearize", ["status", "--wait-synced", "--timeout", "1ms"]).status == 3)
     // A removed writer is ignored.
     let healthy = try RegistryCluster(2)
