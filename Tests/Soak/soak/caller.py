@@ -13,6 +13,7 @@ from .processes import Result, Tools
 
 # How a tool of this release, or of an older one, says that it has read a damaged block.
 DAMAGE = ("is damaged: it", "is damaged: the block has no tree level", "is damaged: the block is not part of",
+          "is damaged: the B-tree refers to node", "of the B-tree refers to this block, which is not one of",
           "is damaged: the list itself", "The store is inconsistent")
 
 
