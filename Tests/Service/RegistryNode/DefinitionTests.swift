@@ -46,7 +46,7 @@ import Testing
     (#""key": ["id"]"#, #""key": ["id"], "trigger": "count""#, "trigger"),
     (#""key": ["login"]"#, #""key": {"type": "string", "map": "words"}"#, "map"),
     (login, #"{"name": "login", "type": "string"}"#, "required"),
-    (#", "program": {"name": "bank", "version": 1}"#, "", "needs a program"),
+    (#", "program": {"name": "bank", "version": 1}"#, "", #"needs the field "program""#),
     (#"{"name": "bank", "#, #"{"name": "../../bin/sh", "#, "program"),
     (#""name": "transfer", "requestType"#, #""name": "status", "requestType"#, "status"),
     (#""name": "transfer", "requestType"#, #""name": "transfer", "id": 5, "requestType"#, "id"),

@@ -68,8 +68,8 @@ import Testing
     #expect(part.contains { $0["indexed"] == true } && part.last?["indexed"] == false)
     #expect(part.enumerated().allSatisfy { $1["index"] == .integer(Int64($0)) })
     let warning =
-      "this store lacks the oldest writes, so the order omits them; "
-      + "places are counted from the point where the system log had the length "
+      "the order omits the oldest writes, because this store lacks them; "
+      + "place numbers count only the log entries that were ordered after the system log reached the length "
     let drawn = try run(c, "graph")
     #expect(drawn.status == 0 && drawn.messages.contains(warning), "\(drawn.messages)")
     #expect(drawn.messages.split(separator: "\n").count == 1)
@@ -133,7 +133,7 @@ import Testing
     let drawn = try run(a, "graph", "--input", "registry/local", "--input", KeyIdentifier.encode(other))
     #expect(drawn.status == 1, "\(drawn.messages)")
     #expect(
-      drawn.messages.contains("and the rest of that log, because block \(missing) is not stored here"),
+      drawn.messages.contains("or the later entries of that log, because block \(missing) is not stored here"),
       "\(drawn.messages)")
     let explained = try run(
       a, "explain", "--input", "registry/local", "--input", KeyIdentifier.encode(other), "\(other):\(missing + 2)")

@@ -38,7 +38,7 @@ import Testing
       problems() { registry-admin status --store b --json | jq -r '[.problems[].reason] | join(" ")'; }
       head -c 16M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null; problems
       curl -s --unix-socket web localhost/metrics | grep -c '^hypertools_disk_free_bytes [0-9]'
-      fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'is reserved for deleting'; problems
+      fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'is reserved for deletions'; problems
       for n in $(seq 50); do rpc-call --server $(at a) --wait-signed put-entry "$(entries $n $n)" || echo failed; done
       hc-drive delete --server $(at b) --yes me/m >/dev/null; echo $?
       await rpc-call --server $(at b) --wait-signed put-entry "$(entries 1 1)"; await test -e b/reserve
@@ -57,7 +57,8 @@ import Testing
         head -c $2 /dev/urandom | base64 -w 0 >text
         entries $1 $1 | jq -c --rawfile text text '.description = $text' | rpc-call --server $(at a) --retries 0 put-entry
       }
-      n=0; while put $((n += 1)) 300000 2>said; do :; done; grep -c 'no space left' said
+      n=0; while put $((n += 1)) 300000 2>said; do :; done
+      grep -cE 'no space left|disk is almost full' said
       hc-drive delete -s a --yes me/m >/dev/null; echo $?
       await put 0 10; kill $(jobs -p); wait
       """)

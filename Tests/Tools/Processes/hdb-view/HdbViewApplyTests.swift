@@ -97,7 +97,8 @@ import Testing
       // The last part of the order is not enough for that.
       #expect(try apply(Array(records[10...]), to: elsewhere).status == 2)
       let applied = try apply(records, to: elsewhere)
-      #expect(applied.status == 0 && applied.messages.contains("so the view is rebuilt"), "\(applied.messages)")
+      #expect(
+        applied.status == 0 && applied.messages.contains("rebuilding the view from the start"), "\(applied.messages)")
       try expectSame(info(registry.store), info(elsewhere))
       #expect(try elsewhere.log("cat", "db-view").status == 0)
       #expect(try apply(records, to: elsewhere).messages.contains("applied 0 of \(records.count) log entries"))

@@ -19,7 +19,8 @@ import Testing
     try cluster[0].store.sql("UPDATE cores SET frozen = 1 WHERE key = x'\(cluster[1].key)'")
     let doctor = try cluster[0].admin("doctor")
     #expect(doctor.status == 4)
-    #expect(doctor.text.contains("frozen and accepts no more blocks, because two conflicting signatures"))
+    #expect(
+      doctor.text.contains("two conflicting histories of it were signed, so it is frozen and accepts no more blocks"))
     let status = try cluster[0].store.status()
     let wait = try #require(status["waits"]?.array?.first { $0["reason"] == "frozen" })
     #expect(wait["from"]?[0]?.string == cluster[1].name)

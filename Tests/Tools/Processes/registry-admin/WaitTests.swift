@@ -91,7 +91,8 @@ import Testing
     #expect(checked.status == 1)
     #expect(
       checked.text.contains(
-        "the rest of the log of \(cluster[1].name), which is rejected: its writer signed two conflicting histories"))
+        "the rest of the log of \(cluster[1].name), which is rejected: "
+          + "its writer signed two conflicting histories"))
     #expect(try store.run("ab-linearize", ["status", "--wait-synced", "--timeout", "1ms"]).status == 3)
     // A removed writer is ignored.
     let healthy = try RegistryCluster(2)
@@ -143,7 +144,7 @@ import Testing
       return status["peers"]?[0]?["connected"] == true
     }
     let text = try #require(status["waits"]?.array?.first { $0["reason"] == "peer" }?["text"]?.string)
-    #expect(text.contains(server.name) && text.contains("has none of its logs"), "\(text)")
+    #expect(text.contains(server.name) && text.contains("has none of the registry's logs"), "\(text)")
     #expect(!text.contains("none is connected"), "\(text)")
     try lost.stop()
     try server.stop()

@@ -174,7 +174,8 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "this node does not know the previous version of the branch production", "true", "Close", "true", "true",
+        "cannot roll back the branch production, because this node does not know its previous version", "true", "Close",
+        "true", "true",
         "false", "true", "",
       ])
     try server.stop()

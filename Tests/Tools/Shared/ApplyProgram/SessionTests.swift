@@ -81,7 +81,9 @@ import Testing
     #expect(error(session, #"{"type":"answer","id":2,"results":[{},{}]}"#) == .wrongBatch(2, expected: 1))
     #expect(error(session, #"{"type":"get","view":"c","index":0}"#) == .unknownView("c"))
     #expect(error(session, #"{"type":"answer","results":[{"append":{"c":[]}},{}]}"#) == .unknownView("c"))
-    #expect(error(session, #"{"type":"shout"}"#) == .type(found: "shout", expected: "a line of type \"hello\", \"answer\" or \"get\""))
+    #expect(
+      error(session, #"{"type":"shout"}"#)
+        == .type(found: "shout", expected: "a line of type \"hello\", \"answer\" or \"get\""))
     #expect(error(session, #"{}"#) == .type(found: nil, expected: "a line of type \"hello\", \"answer\" or \"get\""))
     for line in ["", "[]", "x", "{"] {
       guard case .notAnObject? = error(session, line) else {
