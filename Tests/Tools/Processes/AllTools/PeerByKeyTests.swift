@@ -200,7 +200,8 @@ import Transport
     let picky = try Store().run("hc-log", replicate + ["--allow", self.nobody, key])
     #expect(
       picky.status == 3
-        && picky.messages.contains("peers with these logs were found in the DHT, but --allow lists none of those peers"),
+        && picky.messages.contains(
+          "peers with these logs were found in the DHT, but --allow lists none of those peers"),
       "\(picky.messages)")
 
     let follower = try copy.command("hc-log", replicate + ["--live", key]).start()
