@@ -10,8 +10,9 @@ extension UnsafeWriteError: ToolErrorConvertible {
       ToolError(
         .refused, "\(path) is a copy of the store \(original): writing to both would fork their logs permanently",
         hints: [
-          "to keep both: `registry-admin backup --store \(SafeText.word(original)) FILE`, then "
-            + "`registry-admin restore` to a new folder",
+          "to have both an original and a working copy: run "
+            + "`registry-admin backup --store \(SafeText.word(original)) FILE`, and use `registry-admin restore` "
+            + "to make a new copy in another folder",
           "to keep only the copy: remove \(original), then `registry-admin adopt --store \(SafeText.word(path))`",
         ])
     case .copiedStore(let path, let original, false):
@@ -21,7 +22,8 @@ extension UnsafeWriteError: ToolErrorConvertible {
         hints: [
           "if the store was moved, and the old store will never be used again: "
             + "`registry-admin adopt --store \(SafeText.word(path))`",
-          "to keep both: run `registry-admin backup` on the original store, and `registry-admin restore` here",
+          "to have both an original and a working copy: run `registry-admin backup` on "
+            + "the original store, and `registry-admin restore` here",
         ])
     case .linkedDatabase(let path, let other):
       ToolError(

@@ -59,7 +59,8 @@ struct DiffCommand: ParsableCommand {
     let open = try OpenDrive(reading: drive, peers, at: new.map(number))
     guard old <= open.drive.version else {
       throw ToolError(
-        .usage, "version \(old) is newer than version \(open.drive.version)", hint: "give the older version first")
+        .usage, "cannot list the changes from version \(old) to the older version \(open.drive.version)",
+        hint: "give the older version first")
     }
     guard try open.drive.isVersion(old) else { throw DriveError.notAVersion(old) }
     return try open.drive.changes(since: old).map {

@@ -110,7 +110,10 @@ final class StartAttempt {
     let paths = own.map { directory + "/" + $0 }
     for path in paths.filter({ $0 != log }) + paths.filter({ $0 == log }) { Folder.remove(path) }
     for folder in newFolders { rmdir(folder) }
-    if own.contains("store.db") { Messages.note("removed the new, unused store in \(directory)") }
+    if own.contains("store.db") {
+      Messages.note(
+        "the node did not start, so the empty store that was just created for it in \(directory) has been removed")
+    }
   }
 
   private var tentative: TentativeStore { TentativeStore(directory: directory) }

@@ -18,7 +18,7 @@ package enum RepairAdvice {
         "the lost change cannot be applied to the current record: a condition fails, or a sum is out of range"
       case .alreadyThere: "the record already has the lost values"
       case .superseded:
-        "another lost write changed the same fields later; repair that later write, whose result includes this change"
+        "a later lost write changed the same fields; repair that later write instead, which also restores this change"
       case .sentAgain: "the caller has already sent the write again"
       case .earlierRelease:
         "the record was changed later, possibly by a repair that an earlier "

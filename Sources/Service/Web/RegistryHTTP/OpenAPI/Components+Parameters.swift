@@ -79,8 +79,8 @@ extension Components {
     case _ where RecordSelection.comparisons.contains(name):
       (
         text,
-        "A JSON object that maps field names to values. Selects the records in which "
-          + "each field satisfies the comparison '\(name)' with its value."
+        "A JSON object that gives a bound for each of some fields. Selects the records that meet every bound: "
+          + "'eq' means equal to the bound, 'gt' greater, 'gte' at least, 'lt' less, and 'lte' at most."
       )
     case "index": (example(collection.indexes.map(\.name)), "The index to read; by default the one that fits best.")
     case "search": (text, "Words that a record must contain (case-insensitive).")
