@@ -122,9 +122,10 @@ package struct Query: Sendable {
     return paths
   }
 
+  /// The text has no double quotes, because HTTP sends it as a quoted string in the header `Warning`.
   package static func warning(ofText path: String) -> String {
     "the field \(path) is text, so its values are compared character by "
-      + "character, not as numbers or dates: \"9\" sorts after \"10\""
+      + "character, not as numbers or dates: the text 9 sorts after the text 10"
   }
 
   package var warnings: [String] { textsComparedWithNumbers.map(Self.warning) }
