@@ -56,15 +56,17 @@ extension ReadFailure: ToolErrorConvertible {
       ToolError(.integrity, "the key given with --system does not belong to the registry \(text(key))")
     case .severalViews(let keys):
       ToolError(
-        .usage, "the base has several views: " + keys.map(text).joined(separator: " "),
+        .usage,
+        "cannot tell which view to read, because the base has several: " + keys.map(text).joined(separator: " "),
         hint: "choose a view with --view KEY")
     case .noIndexer(let nodes):
       ToolError(
-        .temporary, "none of the nodes that answered is an indexer of the registry",
+        .temporary, "cannot trust the nodes that answered, because none of them is an indexer of the registry",
         hint: "to trust a node that is not an indexer, specify that node as KEY@ADDRESS: "
           + "\(nodes.map(\.description).joined(separator: " "))")
     case .unknownIndexers(let key):
-      ToolError(.temporary, "the nodes do not know yet which indexers sign the view \(text(key))")
+      ToolError(
+        .temporary, "cannot verify the view \(text(key)), because the nodes do not know yet which indexers sign it")
     case .noBlocks(let key, let claims):
       ToolError(
         .temporary, "no peer has blocks of the view \(text(key))",
@@ -96,11 +98,14 @@ extension ProofFile.Failure: ToolErrorConvertible {
           + "signed record of each change of the indexers)",
         hint: "wait until the running node has fetched the chain from its peers, or "
           + "ask another node with --base KEY --peer ADDRESS")
-    case .unprovable: ToolError(.usage, "--save-proof needs a base that has one view, and is not encrypted")
+    case .unprovable:
+      ToolError(.usage, "cannot save a proof: --save-proof works only for an unencrypted base with exactly one view")
     case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path):
       ToolError(
-        .incompatible, "the proof \(path) has a newer format than this version of hypertools can read", hint: copying)
+        .incompatible,
+        "the proof \(path) has a newer format than this version of hypertools can read; upgrade hypertools",
+        hint: copying)
     case .damaged(let path): ToolError(.integrity, "\(path) is damaged, or was changed")
     case .foreign(let path, let base):
       ToolError(

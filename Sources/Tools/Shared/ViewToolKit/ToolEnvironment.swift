@@ -101,7 +101,9 @@ package struct ToolEnvironment: ReaderEnvironment {
       try file.output.write(state.encoded())
       try file.commit()
     } catch {
-      Messages.warning("the next read cannot detect that a node answers with an older state: \(error.message)")
+      Messages.warning(
+        "cannot save which state of the database was read, so the next read will not "
+          + "notice if a node answers with an older state: \(error.message)")
     }
   }
 }

@@ -78,7 +78,9 @@ final class FollowedBase {
     guard let known = try local.userData(UserDataKey.referrer).flatMap({ Fixed32($0) }) else {
       if local.length == 0 { return }
       throw ToolError(
-        .refused, "this namespace already has a log named \"local\", which does not belong to a base",
+        .refused,
+        "cannot keep a base in this namespace, because the name \"local\", "
+          + "which a base needs, is taken by an unrelated log",
         hint: "choose another namespace with --namespace")
     }
     guard key == nil || key == known else {
@@ -94,7 +96,9 @@ final class FollowedBase {
     guard try folder.has(name: "local") else { return }
     let local = try folder.get(name: "local", isReadOnly: true)
     guard local.length > 0, try local.userData(UserDataKey.encryption) == nil else { return }
-    throw ToolError(.refused, "the base in this namespace is not encrypted", hint: "leave out --encryption-key")
+    throw ToolError(
+      .refused, "an encryption key was given, but the base in this namespace is not encrypted",
+      hint: "leave out --encryption-key")
   }
 
   /// Refuses a program without the views that other members have computed and signed: our results would contradict

@@ -37,7 +37,9 @@ final class ViewOutput {
       try lines.line("added \(update.added), removed \(update.removed), length \(view.length)")
     } else if let known, kept < known {
       try lines.flush()
-      Messages.warning("the view was truncated to \(counted(kept, "block"))")
+      Messages.warning(
+        "the order has changed, so the values printed after the first "
+          + "\(counted(kept, "block")) of the view are no longer valid")
     }
     if !status { try writeBlocks(view, from: kept, logs) }
     try records?.flush()

@@ -24,12 +24,14 @@ enum RepairReport {
         try output.line(request)
         if isInDoubt { try inDoubt.add(conflict, doubt) }
         guard !spared.isEmpty else { continue }
-        try partial.add(conflict, "later writes have changed \(DisplayText.code(spared.joined(separator: ", ")))")
+        try partial.add(
+          conflict, "it leaves out \(DisplayText.code(spared.joined(separator: ", "))), which later writes have changed"
+        )
       }
     }
     try output.flush()
     inDoubt.warn(that: "check this repair before you send it")
-    partial.warn(that: "repaired only in part")
+    partial.warn(that: "the printed request repairs only a part of the lost write")
     left.warn(that: "needs a manual repair")
     guard !left.reasons.isEmpty else { return }
     Messages.hint(

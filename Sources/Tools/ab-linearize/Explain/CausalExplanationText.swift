@@ -47,7 +47,8 @@ struct CausalExplanationText {
       "it had seen the fewest log entries that no other head had seen (the "
         + "runner-up had \(next)); such a head comes last"
     case .smallerKey:
-      "several heads tied with the lowest count, and its writer's key is the smallest (tie-break)"
+      "several heads had seen equally few log entries unseen by the others, "
+        + "and this writer's key is the smallest (tie-break)"
     case .batch(let end):
       "a batch is never split, and the last log entry of its batch, \(names(end)), was already placed"
     }

@@ -28,7 +28,7 @@ struct ExplainCommand: ParsableCommand {
 
   func validate() throws {
     if node.isEmpty != record.isGiven {
-      throw ValidationError("give either log entries (such as a:2) or --record, but not both")
+      throw ValidationError("say what to explain: either log entries (such as a:2), or one record with --record")
     }
     if let limit, limit < 1 || !record.isGiven {
       throw ValidationError("--limit needs --record, and must be at least 1")

@@ -27,6 +27,8 @@ package struct Confirmation: ParsableArguments {
       throw ToolError(.refused, "no answer, so nothing was deleted", hint: "pass --yes to skip the question")
     }
     let answer = String(decoding: line, as: UTF8.self).lowercased().filter { !$0.isWhitespace }
-    guard answer == "y" || answer == "yes" else { throw ToolError(.refused, "nothing was deleted") }
+    guard answer == "y" || answer == "yes" else {
+      throw ToolError(.refused, "the answer was not yes, so nothing was deleted")
+    }
   }
 }

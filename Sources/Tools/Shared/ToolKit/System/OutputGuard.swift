@@ -105,7 +105,7 @@ public enum OutputGuard {
 
   private static func inputError(_ name: String) -> ToolError {
     ToolError(
-      .refused, "\(name) is also an input of this command",
+      .refused, "refusing to write to \(name), because the command also reads that file as its input",
       hint: "write to another file, then replace the input with `mv`")
   }
 
