@@ -52,6 +52,6 @@ package struct HubError: Error, Equatable {
 
   /// Only the list of a signed version may be the reason for this.
   package static func noFile(_ path: String, in version: GitID?) -> Self {
-    Self(404, "the version has no \(path)", code: "EntryNotFound", version: version)
+    Self(404, "the requested version has no file or folder \(path)", code: "EntryNotFound", version: version)
   }
 }

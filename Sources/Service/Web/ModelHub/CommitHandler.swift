@@ -139,7 +139,10 @@ struct CommitHandler {
       if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false, among: request.maySee),
         other == newName || other != name
       {
-        throw HubError(409, "the model \(other) already exists")
+        throw HubError(
+          409,
+          "cannot rename \(HubName.id(of: name)), because the "
+            + "\(HubName.noun(for: other)) \(HubName.id(of: other)) already exists")
       }
       return .renameModel(name: name, newName: newName)
     }
@@ -182,7 +185,8 @@ struct CommitHandler {
     let id = try publish(name, on: branch, message: commit.message) { parent, registry in
       let head = try Self.head(of: branch, name, registry, for: request)
       guard let parent, "\(head)".hasPrefix(commit.parent ?? "") else {
-        throw HubError(412, "another commit was made first: the branch \(branch) is now at \(head)")
+        throw HubError(
+          412, "the commit was refused, because another commit was made first: the branch \(branch) is now at \(head)")
       }
       var sources = sent
       let unsent = commit.hashes.subtracting(sent.keys)

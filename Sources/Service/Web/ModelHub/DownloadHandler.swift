@@ -66,7 +66,7 @@ struct DownloadHandler {
   private func smallFile(_ path: String, in revision: Revision) throws -> [UInt8] {
     var (file, bytes) = (try find(path, in: revision), [UInt8]())
     guard file.byteCount <= Self.cardByteCount else {
-      throw HubError.tooLarge("the file \(path) exceeds the limit of 1 MiB")
+      throw HubError.tooLarge("the file \(path) is too large for this server to process: the limit is 1 MiB")
     }
     if file.byteCount > 0 { try file.read(0..<file.byteCount) { bytes += $0 } }
     return bytes

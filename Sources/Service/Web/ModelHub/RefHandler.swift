@@ -133,7 +133,7 @@ struct RefHandler {
     guard try registry.notes.standing(name, former)?.isFinished == true else {
       let fate = registry.findInTrash(name, "\(former)") == nil ? "was deleted" : "is in the trash"
       throw HubError(
-        409, "the branch \(branch) previously pointed to the version \(former.short), but that version \(fate)")
+        409, "cannot roll back the branch \(branch), because its previous version \(former.short) \(fate)")
     }
     return (present.id, former)
   }
@@ -163,6 +163,8 @@ struct RefHandler {
   private static func check(_ branch: String, at present: VersionID?, expecting expected: String?) throws {
     guard let expected, present?.description.hasPrefix(expected) != true else { return }
     throw HubError(
-      412, "another change was made first: the branch \(branch) is now \(present.map { "at \($0)" } ?? "deleted")")
+      412,
+      "the request was refused, because another change was made first: the branch "
+        + "\(branch) is now \(present.map { "at \($0)" } ?? "deleted")")
   }
 }

@@ -90,7 +90,8 @@ struct RepoListHandler {
   private func summarize(_ items: [Item]) -> [(item: Item, members: JSONObject)] {
     let found = items.map { ($0, try? summaries.short($0.name, $0.id)) }
     if case let count = found.count(where: { $0.1?.isWhole != true }), count > 0 {
-      request.warn("this node cannot read \(counted(count, "model card")), so some tags or models are missing")
+      request.warn(
+        "this node cannot read \(counted(count, "model card")), so this list may lack some models or their tags")
     }
     return found.compactMap { item, summary in summary.map { (item, $0.members) } }
   }

@@ -170,7 +170,7 @@ final class StoreReaderPool: @unchecked Sendable {
 }
 
 extension HubError {
-  static let stillFetching = HubError(503, "the node is still fetching the registry")
+  static let stillFetching = HubError(503, "the node is still downloading the registry from its peers; try again later")
 
   static func inTrash(_ address: TrashAddress, code: String?) -> HubError {
     let text = "\(address.text) is in the trash; \(address.remedy)"

@@ -177,7 +177,9 @@ public struct Access: Sendable {
     if let caller {
       guard admitsLimited || !caller.grant.isLimited else {
         throw Refusal(
-          .forbidden, "NOT_AUTHORIZED", "this token is limited to some models, and works only on the routes of the hub")
+          .forbidden, "NOT_AUTHORIZED",
+          "this token is limited to some models, so it works only for the "
+            + "hub API (as used by hf), not for this path")
       }
       guard caller.grant.right.includes(need) else {
         throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token lacks the permission \(name)")

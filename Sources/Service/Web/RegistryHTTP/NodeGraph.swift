@@ -29,8 +29,8 @@ public enum NodeGraph {
       guard length <= maximumLength else {
         throw Refusal(
           .notFound, "TOO_LARGE",
-          "the logs have \(length) log entries, but this server draws at most "
-            + "\(maximumLength); use `ab-linearize graph` instead")
+          "cannot draw the graph: the logs have \(length) log entries, more than this "
+            + "server's limit of \(maximumLength); use `ab-linearize graph` instead")
       }
       let history = try node.store.read { try node.base.orderHistory(keptBytes: 0) }
       let selection = GraphSelection(max(0, history.count - count)..<history.count)

@@ -75,8 +75,8 @@ package final class Upstream: Sendable {
     let members = try json(at: address(of: path), name, revision, retry, &room).json.object
     if let algorithm = members?["hashAlgorithm"]?.string, !["sha1", "sha256"].contains(algorithm) {
       throw UpstreamFailure.unsupported(
-        "\(HubName.id(of: name)) uses the hashAlgorithm \(algorithm.prefix(20)) "
-          + "for its ids, but mirrors support only sha1 and sha256"
+        "cannot mirror \(HubName.id(of: name)): the upstream computes its ids with the "
+          + "hashAlgorithm \(algorithm.prefix(20)), but mirrors support only sha1 and sha256"
       )
     }
     guard let members, let id = members["sha"]?.string.flatMap({ GitID(text: $0) }) else {
@@ -111,7 +111,7 @@ package final class Upstream: Sendable {
     }
     // Clients would keep a short list for ever.
     guard !information.contradicts(snapshot) else {
-      throw UpstreamFailure.wrong("lists only some of the files of \(HubName.id(of: name))")
+      throw UpstreamFailure.wrong("sent two lists of the files of \(HubName.id(of: name)) that contradict each other")
     }
     return snapshot
   }

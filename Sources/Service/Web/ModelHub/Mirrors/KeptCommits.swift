@@ -38,7 +38,8 @@ final class KeptCommits: Sendable {
     guard let file = Mirror.list(in: version), file.byteCount <= HubSnapshot.maximumByteCount else { return nil }
     if let known = snapshots.withLock({ $0.first { $0.hash == file.hash } }) { return known.snapshot }
     guard let snapshot = HubSnapshot(decoding: try VersionFiles(version, readerPool).bytes(of: file)) else {
-      throw HubError(500, "the list of files of a mirror cannot be read: \(version.message)")
+      throw HubError(
+        500, "the mirror's stored list of files is unreadable in the version with the message \"\(version.message)\"")
     }
     snapshots.withLock { $0 = $0.suffix(Self.snapshotCount - 1) + [(file.hash, snapshot)] }
     return snapshot

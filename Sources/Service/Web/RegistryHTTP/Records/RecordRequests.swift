@@ -31,8 +31,8 @@ struct RecordRequests: Sendable {
     let json = try JSONBody.parse(request, isFlat: false)
     guard !options.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
       throw Refusal.badRequest(
-        "POST always creates a record with a newly generated key; use PUT to "
-          + "choose the record's key, or to retry a write safely")
+        "POST generates a new key each time, so it accepts neither a record with a complete key "
+          + "nor an Idempotency-Key; use PUT to choose the key, or to retry safely")
     }
     let change = try Change(.put, json, in: form.collection, RecordForm.stamp)
     return try Self(form: form, key: change.value, request: request, right: right, options: options).write(change)
@@ -141,7 +141,7 @@ struct RecordRequests: Sendable {
     }
     if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
       throw RegistryFailure.refused(
-        "the \(name) already exists", .preconditionFailed)
+        "the \(name) already exists and matches If-None-Match, so it was not changed", .preconditionFailed)
     }
     return true
   }
