@@ -74,7 +74,7 @@ extension ModelFailure: ToolErrorConvertible {
     return switch self {
     case .nodeNotRunning:
       ToolError(
-        .temporary, "the node of this store is not running",
+        .temporary, "this command needs a running node, but the node of this store is not running",
         hint: "start the node, or name another node with --server KEY@ADDRESS"
       )
     case .otherView(let found, let place):
@@ -98,7 +98,9 @@ extension ModelFailure: ToolErrorConvertible {
     case .badName(let flaw): ToolError(.usage, "the model's \(flaw)")
     case .nameOfVersion(let name):
       ToolError(
-        .usage, "\(name) is not a valid name for a new model",
+        .usage,
+        "cannot use \(name) as the name of a new model, because it would be read "
+          + "as a reference to a model or to one of its versions",
         hint: "give only the model's name, and name the version with --tag or --branch")
     case .earlierChangeUnsigned(let waits):
       ToolError(
@@ -127,12 +129,12 @@ extension ModelFailure: ToolErrorConvertible {
       ToolError(
         .temporary,
         "\(change) is not signed yet, but may still take effect: "
-          + (silence?.toolError.message ?? "it waits for a majority of the indexers"),
+          + (silence?.toolError.message ?? "a majority of the indexers must sign it first"),
         hints: waits + ["run the same command again to find out the outcome and finish the remaining steps"])
     case .stalled(let name, let obstacle, let isNew):
       Self.error(
         name, obstacle,
-        isNew ? "the new version was not added to a branch, and will not take effect" : "nothing has changed")
+        isNew ? "the new version was not published" : "nothing has changed")
     }
   }
 
@@ -145,7 +147,7 @@ extension ModelFailure: ToolErrorConvertible {
       return error
     case .signatures(let waits):
       return ToolError(
-        .temporary, "\(name) is still waiting to be signed by a majority of the indexers; \(outcome)",
+        .temporary, "gave up waiting for a majority of the indexers to sign the change of \(name); \(outcome)",
         hints: waits + [again])
     case .copies(let reply, let place):
       let cause =
@@ -154,8 +156,9 @@ extension ModelFailure: ToolErrorConvertible {
         + "`registry-admin status` on each member that lacks the replica"
       return ToolError(
         .temporary,
-        "\(name) has only \(reply.holders.count) of \(counted(reply.needed, "required replica")), and is "
-          + "waiting for a replica at \(reply.lacking.joined(separator: ", ")); \(outcome)", hints: [cause, again])
+        "gave up waiting for \(reply.lacking.joined(separator: ", ")) to store the files of \(name), which has "
+          + "only \(reply.holders.count) of \(counted(reply.needed, "required replica")); \(outcome)",
+        hints: [cause, again])
     }
   }
 }

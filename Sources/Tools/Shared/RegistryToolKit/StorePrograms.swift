@@ -104,7 +104,7 @@ package final class StorePrograms: LinePrograms {
     do { new = try file(named: program.fileName, known: old) } catch {
       let advice =
         isOfNode && program.pin != nil ? "; \(ProgramRequest.command) fetches the program from another member" : ""
-      throw CannotApply.program("the operation \(program.operation) needs the executable \(error.text)\(advice)")
+      throw CannotApply.program("the operation \(program.operation) cannot run its program \(error.text)\(advice)")
     }
     guard new !== old else { return new }
     files[program.fileName] = new

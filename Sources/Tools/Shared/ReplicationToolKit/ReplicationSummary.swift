@@ -105,7 +105,7 @@ extension ReplicationJob {
     }
     if parts.allSatisfy({ $0.log.length == 0 }) {
       throw ToolError(
-        .negative, "the peers have no log entries of the base",
+        .negative, "there is nothing to copy: the peers have no log entries of the base",
         hint: "a new base has no log entries until its first write")
     }
     if let shortfall = summary.shortfall {
@@ -117,6 +117,10 @@ extension ReplicationJob {
             + "longer exist; you can still read the current records",
         ])
     }
-    if base.hasUnreadableLogs { throw ToolError(.incompatible, "not all logs of the base can be read") }
+    if base.hasUnreadableLogs {
+      throw ToolError(
+        .incompatible,
+        "the copy of the base may be incomplete, because some blocks that may refer to further logs cannot be read")
+    }
   }
 }

@@ -8,7 +8,9 @@ extension UnsafeWriteError: ToolErrorConvertible {
     switch self {
     case .copiedStore(let path, let original, true):
       ToolError(
-        .refused, "\(path) is a copy of the store \(original): writing to both would fork their logs permanently",
+        .refused,
+        "refusing to write to \(path), because it is a copy of the store \(original), "
+          + "and writing to both would fork their logs permanently",
         hints: [
           "to have both an original and a working copy: run "
             + "`registry-admin backup --store \(SafeText.word(original)) FILE`, and use `registry-admin restore` "
@@ -18,7 +20,8 @@ extension UnsafeWriteError: ToolErrorConvertible {
     case .copiedStore(let path, let original, false):
       ToolError(
         .refused,
-        "\(path) was copied or moved from \(original), and writing to both stores would fork their logs permanently",
+        "refusing to write to \(path), because it was copied or moved from \(original), "
+          + "and writing to both stores would fork their logs permanently",
         hints: [
           "if the store was moved, and the old store will never be used again: "
             + "`registry-admin adopt --store \(SafeText.word(path))`",

@@ -75,7 +75,9 @@ package indirect enum CellType: Sendable {
     }
     var row = TableRow(separator: separator ?? 0x0a)
     row.take(Array(cell.utf8))
-    guard !row.isOpen, !row.hasStrayText else { throw FormError("write this list as an array in JSON: \(cell)") }
+    guard !row.isOpen, !row.hasStrayText else {
+      throw FormError("the list \(cell) has a misplaced or unclosed quotation mark; write the list as a JSON array")
+    }
     var items: [JSON] = []
     for item in row.cells where !item.isEmpty { items.append(try value(item)) }
     return .array(items)

@@ -64,7 +64,9 @@ struct ColumnChoice {
 
   /// What people read after its type.
   var remarks: String {
-    let origin = column.header.map { $0.isEmpty ? "; the column has no name" : "; another column is called \($0), too" }
+    let origin = column.header.map {
+      $0.isEmpty ? "; the column has no name" : "; renamed, because another column is also called \($0)"
+    }
     let words = kind == .string ? [] : column.missing.words
     let none = words.isEmpty ? nil : "; \(words.joined(separator: " or ")) means no value"
     return [reason.map { ", since \($0)" }, example.map { "; \($0)" }, none, origin].compactMap(\.self).joined()
@@ -134,7 +136,9 @@ struct ColumnChoice {
     if let cell = survey.objection {
       reason = "\(cell)"
       if !survey.isWhole {
-        warning = "the column is read as text, because \(cell); to read the column as numbers, pass \(option(form))"
+        warning =
+          "the column is read as text, because \(cell), which could lose its meaning as a "
+          + "number; to read the column as numbers anyway, pass \(option(form))"
       }
       return false
     }

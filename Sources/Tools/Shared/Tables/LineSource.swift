@@ -71,8 +71,8 @@ package struct LineSource: ~Copyable {
     guard !upperHalf.isEmpty, bytes.contains(where: { $0 > 127 }) else { return bytes }
     guard isLegacy || TextDecoder.invalidByte(in: bytes) != nil else {
       warning =
-        warning ?? "line \(number) is already valid Unicode, so it is not converted; conversion from the "
-        + "--encoding starts at the first line that is not valid Unicode"
+        warning ?? "--encoding is not applied to line \(number), because that line is already valid "
+        + "Unicode; conversion starts at the first line that is not"
       return bytes
     }
     isLegacy = true

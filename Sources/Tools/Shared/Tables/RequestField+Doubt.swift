@@ -20,7 +20,7 @@ extension RequestField {
       let reading = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? [])?.reading(spelling?.number ?? .point),
       NumberSurvey.isRounded(reading, to: number)
     {
-      return "has more digits than a number can store; \(advice) unchanged"
+      return "is a number, so a value with too many digits is rounded; \(advice) unchanged"
     }
     guard isInKey, isWhole, !cell.utf8.allSatisfy(\.isDigit), value.integer != nil,
       let parts = NumberCell(cell, units: spelling?.unit.map { [$0] } ?? []),

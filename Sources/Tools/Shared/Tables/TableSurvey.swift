@@ -93,7 +93,9 @@ package struct TableSurvey {
     if let place = places[name] { return place }
     let field = TableHeader.fieldName(name)
     guard !surveys.contains(where: { $0.name.isExactly(field) }) else {
-      throw ToolError(.usage, "\(source): two columns would be called \(field)", hint: "rename one of them")
+      throw ToolError(
+        .usage, "\(source): the names of two columns both become the field name \(field)",
+        hint: "rename one of the two columns")
     }
     guard surveys.count < Self.maximumColumnCount else {
       throw ToolError(.usage, "\(source) has more than \(Self.maximumColumnCount) columns")

@@ -43,7 +43,9 @@ extension StreamNode: CompactCodable {
     fork = try reader.uint()
     batch = try reader.uint()
     index = flags.has(0x04) ? try reader.uint() : nil
-    guard flags.has(0x08) || !flags.has(0x10) else { throw .invalid("Flag 0x10 needs flag 0x08") }
+    guard flags.has(0x08) || !flags.has(0x10) else {
+      throw .invalid("The frame sets the flag 0x10 without the flag 0x08, which must accompany it")
+    }
     indexed = flags.has(0x08) ? flags.has(0x10) : nil
     optimistic = flags.has(0x02)
     let count = try reader.count(minimumSize: 33)
