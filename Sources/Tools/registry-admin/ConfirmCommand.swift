@@ -38,7 +38,8 @@ struct ConfirmCommand: AuditedCommand {
     let keys = try writers.map { try nodes.find($0, options, suits: members.contains) }
     for key in keys where !members.contains(key) {
       throw ToolError(
-        .refused, "\(options.text(key)) is not a writer", hint: "\(here: "registry-admin status") lists the writers")
+        .refused, "cannot confirm \(options.text(key)), because that node is not a member of the database",
+        hint: "\(here: "registry-admin status") lists the members")
     }
     if try node.isPlainWriter(local) {
       Messages.warning(

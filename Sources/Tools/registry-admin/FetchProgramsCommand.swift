@@ -84,17 +84,17 @@ struct FetchProgramsCommand: AuditedCommand {
     let path = StorePrograms.folder(ofStore: directory) + "/" + name
     guard let request = pin.flatMap({ ProgramRequest(name: name, hash: $0) }) else {
       throw ToolError(
-        .refused, "the schema pins no hash for the program \(name), so a downloaded file could not be verified",
+        .refused, "cannot fetch the program \(name), because the schema pins no hash with which to verify the download",
         hint: "copy the executable to \(path); hdb-program(5) says how to pin it")
     }
     guard access(path, F_OK) != 0 else {
       guard access(path, X_OK) == 0 else {
         throw ToolError(
-          .refused, "\(path) is not executable",
+          .refused, "cannot install the program: \(path) already exists, but is not executable",
           hint: "make the file executable (chmod +x) or remove it; then run this command again")
       }
       throw ToolError(
-        .refused, "\(path) does not match the hash that is pinned for this program",
+        .refused, "cannot install the program: \(path) already exists, but does not match the pinned hash",
         hint: "remove the file, and run this command again")
     }
     let download = try ProgramDownload(request, store, directory: directory)

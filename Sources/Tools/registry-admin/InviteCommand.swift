@@ -35,7 +35,7 @@ struct InviteCommand: AuditedCommand {
 
   func validate() throws {
     guard [lifetime != nil || isPlain, lists, withdrawn != nil].count(where: \.self) < 2 else {
-      throw ValidationError("--list and --withdraw cannot be combined with any other option")
+      throw ValidationError("--list and --withdraw cannot be combined with each other, or with --expires or --no-vote")
     }
     if lifetime?.milliseconds == 0 { throw ValidationError("--expires must be greater than 0") }
   }
@@ -60,12 +60,14 @@ struct InviteCommand: AuditedCommand {
     let directory = try location.resolve().path
     guard let live = LiveStatus.ask(directory: directory).status else {
       throw ToolError(
-        .temporary, "the node of this store is not running, or does not answer",
+        .temporary, "cannot create an invitation, because the node of this store is not running, or does not answer",
         hint: "a new node joins through this store's node, so start that node first")
     }
     let hints = ["restart this node with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
     guard live.canBeReached else {
-      throw ToolError(.refused, "the node has no address at which a new node could reach it", hints: hints)
+      throw ToolError(
+        .refused, "cannot create an invitation, because this node has no address at which a new node could reach it",
+        hints: hints)
     }
     try location.catchUp(live)
     let (invitation, item) = try store.write {
@@ -101,7 +103,7 @@ struct InviteCommand: AuditedCommand {
       try PendingJoins(node).forget(user)
     } else if let user = all.items[index].user {
       throw ToolError(
-        .refused, "the invitation has already been used",
+        .refused, "cannot withdraw the invitation, because it has already been used",
         hint: "\(here: "registry-admin remove-writer \(options.text(user))") removes the node that used the invitation")
     }
     let item = all.items.remove(at: index)

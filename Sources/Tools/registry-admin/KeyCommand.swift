@@ -29,7 +29,7 @@ struct KeyCommand: ParsableCommand {
       // These two keys follow from the indexers, whom a new node does not know yet.
       if kind == .view || kind == .system, node.base.info.members == 0 {
         throw ToolError(
-          .temporary, "this store has not received the database yet",
+          .temporary, "the key is not known yet, because this store has not received the database",
           hint: "start this store's node, or run this command at another member")
       }
       return try Keys(node)

@@ -62,7 +62,7 @@ struct MakeTokenCommand: ParsableCommand {
     }
     guard SecretFile.exposure(status) == 0 else {
       throw ToolError(
-        .refused, "other users can read or change \(file)",
+        .refused, "refusing to add a token to \(file), because other users can read or change that file",
         hint: "chmod 600 \(file), and replace its tokens if another user may have read them")
     }
     var bytes = [UInt8](repeating: 0, count: status.st_size)

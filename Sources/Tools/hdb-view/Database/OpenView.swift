@@ -233,7 +233,7 @@ final class OpenView {
     if case .copy(let base) = source {
       hints[0] = base.fetching + ", unless compaction has deleted the missing data at the peers"
     }
-    return ToolError(.temporary, "\(what) is not stored here", hints: hints)
+    return ToolError(.temporary, "cannot read the records, because \(what) is not stored here", hints: hints)
   }
 
   /// The database at the length that `--at` selects.

@@ -159,16 +159,19 @@ extension Specification {
     let entry = try entry(named: name)
     if entry.definition.collection != nil { return entry }
     throw ToolError(
-      .usage, "\(entry.name) is an index, not a collection", hint: "\(here: "hdb-view find") searches indexes")
+      .usage, "this command needs a collection, but \(entry.name) is an index",
+      hint: "\(here: "hdb-view find") searches indexes")
   }
 
   /// - Parameter option: how the user names one, for the message.
   func onlyCollection(option: String = "") throws -> SpecificationEntry {
     let collections = collections
     if collections.count == 1 || definition?.isRegistry == true { return collections[0] }
-    if collections.isEmpty { throw ToolError(.usage, "the schema has no collection") }
+    if collections.isEmpty {
+      throw ToolError(.usage, "there are no records to read, because the schema defines no collection")
+    }
     throw ToolError(
-      .usage, "there are several collections: name one\(option)",
+      .usage, "the database has several collections, so you must name the collection to read\(option)",
       hint: "the collections are: \(collections.map(\.name).joined(separator: ", "))")
   }
 }

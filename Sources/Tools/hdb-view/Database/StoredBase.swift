@@ -38,7 +38,7 @@ final class StoredBase {
     }
     let core = try self.core(view.checkout.key)
     if core.length < view.checkout.length {
-      warn("this copy has only \(core.length) of the view's \(view.checkout.length) blocks")
+      warn("this store has only \(core.length) of the view's \(view.checkout.length) blocks")
     }
     return try ViewState(name: view.name, core, log: nil, cipher: core.manifest.flatMap { state.cipher(of: view, $0) })
   }
@@ -55,13 +55,13 @@ final class StoredBase {
     // An indexer may have named a later system core.
     logs = WriterLogs(store, base: key, encryptionKey: encryptionKey)
     for indexer in state.head.manifest.signerLogs { _ = try logs.link(of: indexer) }
-    if let lack = logs.firstMissing { warn("the copy lacks \(lack)") }
+    if let lack = logs.firstMissing { warn("this store's copy of the database lacks \(lack)") }
     // The view of a node has its unsigned end, too.
     if !hasWarned, try store.get(key: key, isReadOnly: true).userData(UserDataKey.referrer) == nil,
       try logs.hasValues(after: state.head.manifest)
     {
       warn(
-        "writers have log entries that the indexers have not signed yet",
+        "the newest log entries are left out, because the indexers have not signed them yet",
         hint: "\(here: "ab-linearize order --base \(KeyIdentifier.encode(key))") shows the unsigned log entries")
     }
     return state
@@ -76,7 +76,8 @@ final class StoredBase {
     }
     return ToolError(
       .temporary,
-      "this store's copy of the base contains no signed state" + (logs.firstMissing.map { ": it lacks \($0)" } ?? ""),
+      "cannot read the records, because this store's copy of the base contains no signed state"
+        + (logs.firstMissing.map { ": it lacks \($0)" } ?? ""),
       hints: [fetching] + [trusting].compactMap(\.self))
   }
 

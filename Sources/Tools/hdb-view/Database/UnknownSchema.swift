@@ -2,7 +2,8 @@ import ToolKit
 
 /// The view holds no definition, and nothing shows that it is a registry.
 struct UnknownSchema: ToolErrorConvertible {
-  private static let cause = "the view contains no schema, and is not the view of a registry"
+  private static let cause =
+    "cannot decode the records, because the view contains no schema and does not belong to a registry"
   private static let naming = "pass --spec DIR, where DIR is the folder with the application's schema.json and db.json"
 
   /// Whether the view was still empty at an earlier read.

@@ -35,7 +35,7 @@ struct EncryptionOptions: ParsableArguments {
     guard let file, let base = registry.base else { return nil }
     guard let manifest else {
       throw ToolError(
-        .temporary, "the view's manifest (its list of signers) is not stored here",
+        .temporary, "cannot decrypt the view, because its manifest (the list of its signers) is not stored here",
         hint: "pass --peer to fetch the manifest from a node")
     }
     let key = try file.key()

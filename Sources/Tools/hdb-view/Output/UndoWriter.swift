@@ -19,7 +19,8 @@ struct UndoWriter {
   init(_ opened: OpenView, _ state: ViewState, _ specification: Specification, before: UInt64) throws {
     guard specification.isOfNode else {
       throw ToolError(
-        .usage, "--undo works only on a node's database, and only with that database's own schema",
+        .usage,
+        "--undo cannot be used with a schema from --spec; it works only with the schema of a node's own database",
         hint: "leave out --spec")
     }
     (self.opened, definition) = (opened, specification.definition ?? .registry)

@@ -46,7 +46,7 @@ final class RemoteView {
     guard let key = named.view?.key ?? named.registry?.base?.key else {
       if peers.isEmpty { return nil }
       throw ToolError(
-        .usage, "--peer needs the base key",
+        .usage, "--peer also requires --base, the key of the database to read",
         hint: "pass --base KEY; `registry-admin key base` prints the key at any node")
     }
     // Ask the store first: finding the DHT may take a look-up of a name.

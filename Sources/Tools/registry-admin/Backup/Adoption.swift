@@ -20,7 +20,7 @@ extension AdoptCommand {
     }
     if isOriginalThere, !isForced {
       throw ToolError(
-        .refused, "\(path) is a copy of the store \(original), which still exists",
+        .refused, "cannot adopt \(path), because it is a copy of the store \(original), which still exists",
         hints: [
           "first stop the node of the original store, and remove that store: writing to both "
             + "stores would permanently give their logs two conflicting histories",
@@ -75,10 +75,10 @@ extension AdoptCommand {
       return try output.flush()
     }
     guard let original else {
-      try output.line("\(path) is not a copy: there is nothing to do")
+      try output.line("\(path) does not need to be adopted: it was not copied or moved")
       return try output.flush()
     }
-    try output.line("\(isDryRun ? "would adopt" : "adopted") \(path), a copy of the store that was at \(original)")
+    try output.line("\(isDryRun ? "would adopt" : "adopted") \(path), a copy of the store from \(original)")
     try output.flush()
     if !isDryRun { Messages.hint("the old store must never run again") }
   }

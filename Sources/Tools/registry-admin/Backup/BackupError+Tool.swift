@@ -16,7 +16,7 @@ extension BackupError: ToolErrorConvertible {
     case .system(let path, let operation, let code) where code == ENOSPC || code == EDQUOT:
       ToolError.system(
         "cannot \(operation) \(path)", code,
-        hint: "a backup or a restored store needs as much free space as the store takes")
+        hint: "free some disk space: a backup or a restored store is about as large as the original store")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }
   }

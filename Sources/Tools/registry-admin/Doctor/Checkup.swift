@@ -103,7 +103,7 @@ struct Checkup {
       return .fail("disk", .localIO, text, hint: "free some space: writes will soon fail, if they do not fail already")
     }
     if free < max(store, 512 << 20) {
-      return .warn("disk", text, hint: "free at least as much space as the store takes")
+      return .warn("disk", text, hint: "free some disk space, until the free space is at least the size of the store")
     }
     return .ok("disk", text)
   }
