@@ -140,7 +140,9 @@ final class DrivePeers {
     _ log: Hypercore, _ policy: DownloadPolicy, _ text: String, byteCount: UInt64?, acceptsGaps: Bool
   ) throws {
     if let failure { throw failure }
-    guard !dials.addresses.isEmpty || !hasNode else { throw ToolError(.negative, "no peer of this node has \(text)") }
+    guard !dials.addresses.isEmpty || !hasNode else {
+      throw ToolError(.negative, "cannot fetch \(text), because no peer of this node has it")
+    }
     let goal = ReplicationGoal(log, text: text, isExplicit: true, policy: policy)
     let job = ReplicationJob(
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,

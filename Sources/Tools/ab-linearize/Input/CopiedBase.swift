@@ -55,10 +55,11 @@ final class CopiedBase {
         guard key != self.key else {
           throw ToolError(
             .negative,
-            "the store lacks a log of the base \(KeyIdentifier.encode(key)): "
-              + "the log of the writer that created the base",
+            "cannot read the base \(KeyIdentifier.encode(key)), because the "
+              + "store lacks the log of the writer that created it",
             hint:
-              "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") fetches it from a peer"
+              "\(here: "hc-log replicate --whole-base \(KeyIdentifier.encode(key)) --connect KEY@ADDRESS") "
+              + "fetches the base's logs from a peer"
           )
         }
         continue

@@ -99,7 +99,9 @@ struct LateCopy {
       return try body()
     } catch LogError.blockNotAvailable(let index, _) {
       throw ToolError(
-        .negative, "block \(index) of the system log \(KeyIdentifier.encode(systemKey)) is not stored here",
+        .negative,
+        "cannot work out the order of the log entries, because this store lacks block "
+          + "\(index) of the system log \(KeyIdentifier.encode(systemKey))",
         hint: fetching)
     }
   }

@@ -302,7 +302,7 @@ final class OpenLogs {
       let named = all.first { $0.key == reference.key || exactName($0.key)?.isExactly(reference.text) == true }
       let shown = all.lazy.filter { self.exactName($0.key).map { SafeText.shows($0, as: reference.text) } == true }
       if let log = named ?? shown.first { return try decrypted(log) }
-      throw ToolError(.negative, "the log \(SafeText.message(reference.text)) is not in the input")
+      throw ToolError(.negative, "the log \(SafeText.message(reference.text)) is not among the piped or archived logs")
     }
   }
 

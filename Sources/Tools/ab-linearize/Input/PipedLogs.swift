@@ -87,7 +87,7 @@ final class PipedLogs {
       (start.ordered.info.encryptionLength, start.ordered.system.length)
     }
     if start?.ordered.members.keys.contains(where: { new.ordered.members[$0] != nil }) == false {
-      throw ToolError(.usage, "the input has the logs of two different bases")
+      throw ToolError(.usage, "cannot order the input, because it mixes the logs of two different bases")
     }
     if let start, age(new) <= age(start) { return }
     logs = try logs.map { log in

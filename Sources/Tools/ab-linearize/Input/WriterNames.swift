@@ -57,8 +57,8 @@ struct WriterNames {
     if let key = try find(text, among: keys) { return key }
     let known = Set(keys.flatMap { [log($0), nodes[$0]] }.compactMap { $0.map { SafeText.line($0) } }).sorted()
     throw ToolError(
-      .negative, "no writer has a key that begins with \(SafeText.message(text.lowercased()))",
-      hints: known.isEmpty ? [] : ["no writer has that name either; the writers are \(Self.list(known))"])
+      .negative, "unknown writer \(SafeText.message(text)): no writer has that name, or a key that begins that way",
+      hints: known.isEmpty ? [] : ["the writers are \(Self.list(known))"])
   }
 
   /// The writer for an argument; nil when it names none. A name counts before the beginning of a key.

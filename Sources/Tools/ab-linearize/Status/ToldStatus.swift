@@ -51,7 +51,9 @@ struct ToldStatus {
         guard log.length > 0 else { continue }
         guard let block = try? log.block(at: 0) else {
           throw ToolError(
-            .negative, "block 0 of \(logs.text(log.key)) is not stored here",
+            .negative,
+            "cannot work out the status of the base, because block 0 of the "
+              + "log \(logs.text(log.key)) is not stored here",
             hints: [logs.wholeCopyCommand.map { "\($0) completes the copy" }].compactMap(\.self))
         }
         do { _ = try OplogMessage(decoding: block) } catch {
@@ -59,7 +61,9 @@ struct ToldStatus {
         }
       }
       throw ToolError(
-        .negative, "the log of the writer that created the base (the bootstrap writer) is missing",
+        .negative,
+        "cannot work out the status of the base without the log of the "
+          + "writer that created it (the bootstrap writer)",
         hint: "include the log whose first log entry refers to no other log entry")
     }
     if !keys.newest.isEmpty, let status = ToldStatus.replay(logs, bootstrap, keys.newest) {

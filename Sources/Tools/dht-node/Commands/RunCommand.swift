@@ -67,7 +67,7 @@ struct RunCommand: ParsableCommand {
         try await socket.start {
           let node = ServingNode(on: socket, address: own, nodes: others) { knowsOthers in
             if !knowsOthers, let first = others.first {
-              Messages.warning("no node of the DHT answers; this DHT node keeps trying")
+              Messages.warning("cannot join the DHT yet, because no other DHT node answers; still trying")
               Messages.hint("`dht-node ping \(first)` checks whether that DHT node is reachable")
             }
             readiness.announce()

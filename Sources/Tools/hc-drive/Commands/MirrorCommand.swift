@@ -58,7 +58,7 @@ struct MirrorCommand: ParsableCommand {
     for tag in tags {
       try ModelOperation.flaw(ofRef: tag).map { throw ValidationError("the \($0)") }
       if [ModelOperation.main, revision].contains(tag) {
-        throw ValidationError("\(tag) is a branch, and cannot be a tag")
+        throw ValidationError("cannot use --tag \(tag), because \(tag) is the name of a branch")
       }
     }
   }
@@ -201,7 +201,8 @@ struct MirrorCommand: ParsableCommand {
       ])
     } else {
       Messages.note(
-        "\(name)@\(snapshot.commit.short) has \(count) of \(counted(total, "file")), \(sizeText(outcome.version.byteCount)); fetched \(sizeText(fetched))"
+        "the mirror \(name)@\(snapshot.commit.short) has \(count) of the upstream's \(counted(total, "file")) "
+          + "(\(sizeText(outcome.version.byteCount))); this run fetched \(sizeText(fetched))"
       )
       try data.line("\(snapshot.id)")
     }

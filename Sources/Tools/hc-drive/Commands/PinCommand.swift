@@ -39,7 +39,9 @@ struct PinCommand: ParsableCommand {
     }
     guard let reference = drive ?? key.flatMap({ DriveReference(argument: KeyIdentifier.encode($0)) }) else {
       throw ToolError(
-        .negative, "the registry has no entry \(name)",
+        .negative,
+        "cannot tell which drive to publish: no drive was given, and the "
+          + "registry has no entry \(name) to take it from",
         hint: "specify the drive, too: \(here: "hc-drive pin NAME DRIVE")")
     }
     var (opening, peers) = (DriveOptions(), registry.peers)

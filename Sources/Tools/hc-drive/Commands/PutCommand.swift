@@ -30,13 +30,16 @@ struct PutCommand: ParsableCommand {
         "the path \(path) must not contain a backslash, because JavaScript applications would read it as a slash")
     }
     guard try target == .root || open.drive.members(of: target).isEmpty else {
-      throw ToolError(.refused, "\(target) is a folder", hint: "give the path of a file in that folder: \(target)/NAME")
+      throw ToolError(
+        .refused, "cannot write the file \(target), because the drive has a folder with that name",
+        hint: "give the path of a file in that folder: \(target)/NAME")
     }
     var folder = target.folder
     while folder != .root {
       guard try open.drive.file(folder) == nil else {
         throw ToolError(
-          .refused, "\(folder) is a file, not a folder", hint: "\(here: "hc-drive rm") removes that file")
+          .refused, "cannot write \(target), because \(folder) in the drive is a file, not a folder",
+          hint: "\(here: "hc-drive rm") removes that file")
       }
       folder = folder.folder
     }

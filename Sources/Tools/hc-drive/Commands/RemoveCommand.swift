@@ -24,7 +24,7 @@ struct RemoveCommand: ParsableCommand {
         guard !members.isEmpty else { throw ToolError(.negative, "the drive has no file \(path)") }
         guard recursive else {
           throw ToolError(
-            .usage, "\(path) is a folder with \(counted(members.count, "file"))",
+            .usage, "cannot remove \(path), because it is a folder with \(counted(members.count, "file"))",
             hint: "pass --recursive to remove the folder with its files")
         }
         for member in members { try batch.remove(member) }

@@ -95,7 +95,9 @@ struct TagCommand: ParsableCommand {
         ? (present == nil || Mirror.isHold(ref)) && !deletes : !deletes || signed.notes.commits(of: name).count == 1
     else { return }
     throw ToolError(
-      .refused, "the model \(name) is a mirror, so its branches are determined by its upstream",
+      .refused,
+      "cannot \(deletes ? "delete" : "set") the branch \(ref): the model \(name) is "
+        + "a mirror, and takes its branches from the upstream hub",
       hint: deletes
         ? "this branch holds the mirror's only commit; to remove it, delete the whole "
           + "mirror: \(here: "hc-drive delete \(SafeText.word(name))")"
@@ -112,7 +114,7 @@ struct TagCommand: ParsableCommand {
         .refused,
         present.isTag
           ? "the tag \(ref) already points to \(present.id.short), and a tag cannot be moved to another version"
-          : "a branch named \(ref) already exists",
+          : "cannot create the tag \(ref), because a branch with that name already exists",
         hint:
           "choose another name, or delete the existing branch or tag first: "
           + "\(here: "hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))")"
@@ -122,7 +124,9 @@ struct TagCommand: ParsableCommand {
       try access.holders().isShort(standing)
     else { return }
     throw ToolError(
-      .refused, "\(name)@\(target.short) is not fully published: its files have not reached a majority of the nodes",
+      .refused,
+      "cannot point \(ref) to \(name)@\(target.short), because the files of "
+        + "that version have not reached a majority of the nodes",
       hint: "publish the version again")
   }
 }

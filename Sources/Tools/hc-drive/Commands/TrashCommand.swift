@@ -49,7 +49,7 @@ struct TrashCommand: ParsableCommand {
         )
       }
       try confirmation.ask(
-        "permanently remove \(counted(items.count, "deletion")), with "
+        "permanently remove \(counted(items.count, "item")), with "
           + "\(counted(count, "version")), from the trash on all nodes")
       try access.empty(items.map(\.item))
     }
@@ -119,11 +119,12 @@ struct UndeleteCommand: ParsableCommand {
     return switch obstacle {
     case .unclearOrigin(let name):
       ToolError(
-        .refused, "the deleted versions may belong to an earlier model that was also named \(name)",
+        .refused,
+        "cannot restore the versions into \(name), because they may belong to an earlier model with the same name",
         hint: again + " restores the versions into the model NAME")
     case .nameTaken(let name):
       ToolError(
-        .refused, "another model named \(name) now exists",
+        .refused, "cannot restore the model under the name \(name), because another model now has that name",
         hint: again + " restores the deleted model under an unused name")
     case .noModel(let name, let deletedModel):
       ToolError(

@@ -32,7 +32,8 @@ final class FolderSource: MirrorSource {
     }
     guard status.isFolder else {
       throw ToolError(
-        .usage, "\(path) is not a folder", hint: "\(here: "hc-drive put DRIVE PATH FILE") copies one file")
+        .usage, "\(path) is not a folder",
+        hint: "give a folder instead; to copy a single file into a drive, use \(here: "hc-drive put DRIVE PATH FILE")")
     }
   }
 
@@ -93,7 +94,8 @@ final class FolderSource: MirrorSource {
   private static func refuseStore(_ folder: String) throws(ToolError) {
     guard OutputGuard.isStore(folder) else { return }
     throw ToolError(
-      .refused, "the folder \(folder) is a store, and its secret keys must not be copied into a drive",
+      .refused,
+      "cannot copy the folder \(folder) into a drive, because it is a hypertools store and contains secret keys",
       hint: "keep the store outside the folder that you import or publish")
   }
 
