@@ -102,8 +102,8 @@ struct SchemaDropCommand: AuditedCommand {
     guard options.isForced || present.programs.isEmpty else {
       throw ToolError(
         .refused,
-        "the programs of these operations may use the collection \(found.name): "
-          + "\(present.programs.map(\.operation).joined(separator: ", "))",
+        "refusing to drop the collection \(found.name), because the programs of these operations may "
+          + "use it: \(present.programs.map(\.operation).joined(separator: ", "))",
         hint: "--force drops the collection anyway. Calls of programs that use it are then refused. If you later "
           + "create a collection with the same name, the programs use the new collection")
     }

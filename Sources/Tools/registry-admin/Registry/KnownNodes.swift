@@ -72,8 +72,8 @@ struct KnownNodes {
     check.heardNodes = { Array(nodes.values) }
     check.onUnknownCopies = {
       Messages.warning(
-        "cannot check whether this member holds the only copy of some model's "
-          + "files, because this node lacks blocks of the view")
+        "cannot check whether the member to be removed holds the only copy of some "
+          + "model's files, because this node lacks blocks of the view")
     }
     return check
   }

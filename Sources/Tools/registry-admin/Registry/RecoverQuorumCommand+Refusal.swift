@@ -12,7 +12,7 @@ extension RecoverQuorumCommand {
     case .hasMajority(let before):
       return ToolError(
         .refused,
-        "the cluster still has a majority, because \(before.up.count) of "
+        "refusing to recover: the cluster still has a majority, because \(before.up.count) of "
           + "\(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up: "
           + "\(names(before.up))",
         hints: [
@@ -21,11 +21,11 @@ extension RecoverQuorumCommand {
         ])
     case .unmeasured:
       return ToolError(
-        .refused, "cannot tell which nodes are up: no node runs on this store",
+        .refused, "cannot check that the lost indexers are really down, because no node runs on this store",
         hints: ["start this node first: it then learns which other nodes are up", "--force skips this check"])
     case .notLost(let up):
       return ToolError(
-        .refused, "\(names(up)) \(up.count == 1 ? "is" : "are") up, not lost",
+        .refused, "you named \(names(up)) as lost, but \(up.count == 1 ? "that indexer is" : "those indexers are") up",
         hints: [
           "leave \(up.count == 1 ? "it" : "them") out",
           "--force treats \(up.count == 1 ? "it" : "them") as lost anyway",
@@ -46,7 +46,7 @@ extension RecoverQuorumCommand {
     switch obstacle {
     case .notAnIndexer(let key):
       ToolError(
-        .refused, "\(nodes.beside(options.text(key))) is not an indexer, so signing does not depend on it",
+        .refused, "\(nodes.beside(options.text(key))) is not an indexer, and only indexers can be named as lost",
         hint: try node.isPlainWriter(key)
           ? "leave that member out, because it has no vote; remove it afterwards "
             + "with \(here: "registry-admin remove-writer")"
@@ -54,22 +54,26 @@ extension RecoverQuorumCommand {
     case .lacksViews:
       ToolError(
         .temporary,
-        "this node lacks blocks of the view or the system log that the remaining indexers need in order to continue",
+        "cannot recover the cluster yet: this node lacks blocks of the view or "
+          + "the system log that the remaining indexers need",
         hint: "start the node and let its peers connect, or run this command on another remaining node")
     case .witness(let key):
       ToolError(
         .temporary,
-        "this node may have lost blocks of its own log, and the member "
-          + "\(nodes.beside(options.text(key))) may still have them",
+        "cannot recover the cluster yet: this node may have lost blocks of its own log, and "
+          + "the member \(nodes.beside(options.text(key))) may still have them",
         hint: "start both nodes, and run this command again when this node can "
           + "write; if that member is lost, name it as lost too")
     case .peerHasMoreOfLog:
       ToolError(
-        .temporary, "a peer has blocks of this node's own log that this node lacks",
+        .temporary,
+        "cannot recover the cluster yet: this node must first fetch missing blocks of its own log from a peer",
         hint: "run this command again when the node has fetched those blocks")
     case .logEndMissing:
       ToolError(
-        .refused, "this node has lost the end of its own log, and log entries of other members refer to the lost part",
+        .refused,
+        "cannot recover the cluster from this node: it has lost the end of its own log, "
+          + "and log entries of other members refer to the lost part",
         hint: "run this command at another remaining node, or make a backup here "
           + "and run `registry-admin restore --new-cluster`"
       )

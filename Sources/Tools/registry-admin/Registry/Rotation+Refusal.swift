@@ -9,15 +9,15 @@ extension RotateCommand {
     switch objection {
     case .changing:
       ToolError(
-        .refused, "another change of the indexers is in progress",
+        .refused, "cannot replace the member yet, because another change of the indexers is in progress",
         hint:
           "\(here: "registry-admin status --wait-indexed") waits for that change; --force does not override this check")
     case .noMajority(let quorum): stranding(plan, quorum)
     case .successorDown:
       ToolError(
         .refused,
-        "the new node \(text(plan.new, plan)) is not up, but it must be: it would "
-          + "become an indexer as soon as it replaces the old member",
+        "refusing to replace the member, because the new node \(text(plan.new, plan)) "
+          + "would become an indexer at once, but is not known to be up",
         hints: [
           "first start the new node \(text(plan.new, plan)); its state is: \(plan.evidence.text(plan.new))",
           "--force replaces the member anyway; if too few indexers are up, writes are no longer signed",

@@ -79,7 +79,8 @@ extension RotateCommand {
     guard let local = node.localKey, isMember(local) else { throw Recovery.unwritable(node) }
     guard members.contains(where: { $0.key == lost }) else {
       throw ToolError(
-        .refused, "\(text(lost)) is not a writer", hint: "\(here: "registry-admin status") lists the writers")
+        .refused, "cannot replace \(text(lost)), because it is not a writer",
+        hint: "\(here: "registry-admin status") lists the writers")
     }
     var plan = Plan(
       lost: lost, new: new,
@@ -92,7 +93,7 @@ extension RotateCommand {
       plan.isFinal = !status.indexers.contains(lost)
       if plan.isDone { return plan }
       throw ToolError(
-        .refused, "\(text(lost)) is no longer a writer",
+        .refused, "cannot replace \(text(lost)), because it is no longer a writer",
         hint: "\(here: "registry-admin add-writer \(options.text(new))") adds the new node")
     }
     plan.isPlain = try node.isPlainWriter(lost)
@@ -102,7 +103,7 @@ extension RotateCommand {
     // A plain writer can take the place of an indexer.
     if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {
       throw ToolError(
-        .refused, "\(text(new)) is already a writer",
+        .refused, "\(text(new)) cannot replace the old member, because it is already a writer itself",
         hint: "\(here: "registry-admin remove-writer \(options.text(lost))") removes the old member")
     }
     let evidence = plan.evidence

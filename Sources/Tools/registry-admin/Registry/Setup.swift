@@ -166,8 +166,8 @@ struct Setup {
     guard try store.has(name: RegistryView.name) else { return }
     throw ToolError(
       .refused,
-      "the store holds a copy of records, made by `hdb-view apply`; if a database were created "
-        + "in this store, the tools would read that database instead of the copy",
+      "refusing to create a database in this store, because it would hide the "
+        + "copy of records that `hdb-view apply` has made there",
       hints: [
         "to run a node, choose another folder with --store; add --base or --join if "
           + "the node should fetch the records from an existing cluster",
@@ -216,8 +216,8 @@ struct Setup {
     do {
       guard try setup.perform(on: node, holding: found) == .earlier else { return }
       Messages.note(
-        "the file \(file) holds an earlier version of the schema; "
-          + "\(here: "registry-admin schema show") prints the current version")
+        "the schema file \(file) is ignored, because the database already has a later version of that "
+          + "schema; \(here: "registry-admin schema show") prints the current version")
     } catch let mismatch as NodeSetup.Mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"

@@ -180,7 +180,7 @@ struct SchemaJob {
         throw SchemaDropCommand.changed
       }
       throw ToolError(
-        .refused, "another change of the schema came first, so this one has no effect",
+        .refused, "your change of the schema had no effect, because a competing change was applied first",
         hint: "\(here: "registry-admin schema show") prints the current schema"
           + (change.droppedName != nil ? "" : ": add your changes to it, and set it again"))
     case .unsigned(let text):

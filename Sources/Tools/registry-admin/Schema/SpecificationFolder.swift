@@ -23,7 +23,8 @@ struct SpecificationFolder {
   func read() throws -> Specification? {
     guard let schema = try content(of: .schema) else {
       for file in [DefinitionFile.database, .dispatch] where access(path(of: file), F_OK) == 0 {
-        throw ToolError(.usage, "\(path(of: file)) exists, but \(path(of: .schema)) is missing")
+        throw ToolError(
+          .usage, "the schema files are incomplete: \(path(of: file)) exists, but \(path(of: .schema)) is missing")
       }
       return nil
     }
