@@ -143,7 +143,8 @@ struct RPCServe: ToolCommand {
         "--keep-history", "--cluster",
       ]
       if let option = ofStore.first(where: given.contains) {
-        throw ValidationError("only one of \(option) and --key-file can be given")
+        throw ValidationError(
+          "\(option) needs a store, so it cannot be combined with --key-file, which runs the server without a store")
       }
       if methods.isEmpty { throw ValidationError("--key-file needs --exec or --exec-lines") }
     } else if let method = methods.sorted().map(\.text).first(where: {
@@ -197,7 +198,9 @@ struct RPCServe: ToolCommand {
     limits.connectionCount = connectionCount
     limits.surplusCount = min(spare, max(8, room - others - 2 * connectionCount, room / 8))
     if let asked = http.connectionCount, connectionCount < asked {
-      Messages.warning("the limit of open files allows only \(connectionCount) HTTP connections; `ulimit -n` raises it")
+      Messages.warning(
+        "--http-connections is reduced to \(connectionCount), because of the "
+          + "limit on open files; `ulimit -n` raises that limit")
     }
     var daemon = try Daemon(reporter)
     warnOfMissingUnits(reporter)

@@ -146,7 +146,9 @@ struct RetentionCommand: AuditedCommand {
         ])
         continue
       }
-      for version in models.joined() where previews { try output.line(SafeText.line("would delete \(version)")) }
+      for version in models.joined() where previews {
+        try output.line(SafeText.line("would move \(version) to the trash"))
+      }
       table.add(
         SafeText.line(rule.prefix.text), "\(rule.keptCount)",
         Self.text(rule.trashMilliseconds),

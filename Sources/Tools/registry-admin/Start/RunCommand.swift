@@ -98,7 +98,9 @@ struct RunCommand: ParsableCommand {
         hints: ["save at least an address, for example with \(here: "registry-admin options --listen ADDRESS")"]
           + SavedOptions.hintsForCopy(record))
     }
-    for name in dropped where !saved.has(name) { Messages.warning("\(name) is not a saved option") }
+    for name in dropped where !saved.has(name) {
+      Messages.warning("--without has no effect on \(name), which is not among the saved options")
+    }
     let all = try saved.filter { !dropped.contains($0.name) }.updated(with: Self.overrides(in: words))
     return ["--store", record.directory] + all.words
   }

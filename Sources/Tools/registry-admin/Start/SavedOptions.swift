@@ -50,7 +50,9 @@ struct SavedOptions {
     self.hasDatabase = hasDatabase
     let old = try Self.read(record, hasDatabase: hasDatabase)
     self.old = old
-    for name in dropped where old?.has(name) != true { Messages.warning("\(name) is not a saved option") }
+    for name in dropped where old?.has(name) != true {
+      Messages.warning("--without has no effect on \(name), which is not among the saved options")
+    }
     var all = (old ?? OptionList()).filter { !dropped.contains($0.name) }.updated(with: given.absolute)
     if !all.options.isEmpty {
       let hasOwnFile = System.environment("HYPERTOOLS_CONFIG") != nil
@@ -79,7 +81,7 @@ struct SavedOptions {
   func requireAny() throws(ToolError) {
     guard old == nil, all.options.isEmpty else { return }
     throw ToolError(
-      .usage, "no options are given, and none are saved in \(directory)",
+      .usage, "the node needs options to start, but none were given, and none are saved in \(directory)",
       hints: (hasDatabase
         ? ["give at least an address, such as --listen 9001"]
         : [

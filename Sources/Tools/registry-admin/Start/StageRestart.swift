@@ -16,7 +16,9 @@ struct StageRestart {
   func run(given: OptionList, dropped: [String]) throws {
     guard let last = try NodeRecord(directory: directory).optionsForRestart(of: stage) else {
       throw ToolError(
-        .refused, "the options of the stage \(stage.rawValue) are not recorded in \(directory)",
+        .refused,
+        "cannot restart the stage \(stage.rawValue), because no options of "
+          + "an earlier run are recorded in \(directory)",
         hint: "run \(here: stage.command) with the options that the stage needs")
     }
     let options = last.filter { !dropped.contains($0.name) }.updated(with: given.absolute)

@@ -128,8 +128,8 @@ struct StartCommand: ParsableCommand {
       if !hasDatabase || LiveStatus.ask(directory: directory).status != nil { return process }
       guard patience.wait() else {
         throw ToolError(
-          .temporary, "process \(process) has locked the store, but does not answer",
-          hint: "`registry-admin stop --store \(SafeText.word(directory))` ends it")
+          .temporary, "cannot start the node: process \(process) has already locked the store, and does not answer",
+          hint: "`registry-admin stop --store \(SafeText.word(directory))` ends that process")
       }
     }
     return nil

@@ -63,7 +63,7 @@ struct StopCommand: ParsableCommand {
       usleep(10_000)
     }
     throw ToolError(
-      .refused, "the node runs as another user, or in another container",
+      .refused, "cannot stop the node, because it runs as another user or in another container",
       hint: "stop the node as that user or in that container, or through its service manager")
   }
 }

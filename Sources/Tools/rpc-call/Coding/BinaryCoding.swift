@@ -103,7 +103,7 @@ struct BinaryCoding: MethodCoding {
         ? "the field newName must not be empty" : RegistryMethod.excess("newName", json["newName"]?.string)
     case .type("@registry/writer"):
       json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
-        $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
+        $0.count == 32 ? nil : "the writer's key must be 32 bytes long, but has \(counted($0.count, "byte"))"
       }
     default: nil
     }

@@ -131,7 +131,7 @@ struct DatabaseCoding: MethodCoding {
         }
         guard form.isPlain || !resolution.changes.isEmpty else {
           throw FormError(
-            "this request only dismisses a conflict and changes no records, so there are no records to return")
+            "--return cannot be used with this request, which only dismisses a conflict and changes no records")
         }
         isRepeatable = false
       }

@@ -64,7 +64,7 @@ extension MethodCoding {
 extension CallRequest {
   init(body: [UInt8], limit: Int) throws(FormError) {
     guard body.count <= limit else {
-      throw FormError("the request has \(body.count) bytes, but the limit is \(limit)")
+      throw FormError("the request is too large: it has \(body.count) bytes, and the limit is \(limit)")
     }
     self.init(body: body)
   }

@@ -75,8 +75,8 @@ extension CommandFailure {
     case .status(let status, let line):
       Self.error(line.isEmpty ? "the command ended with status \(status)" : line, "COMMAND_FAILED", "status \(status)")
     case .timeout: Self.error("the command timed out", "COMMAND_TIMEOUT")
-    case .tooLarge(let limit): Self.error("the command wrote more than \(limit) bytes", "TOO_LARGE")
-    case .busy: Self.error("too many calls wait for the command", "BUSY")
+    case .tooLarge(let limit): Self.error("the command's answer exceeds the limit of \(limit) bytes", "TOO_LARGE")
+    case .busy: Self.error("the server is busy: too many calls are already waiting for this method's command", "BUSY")
     case .unstarted: Self.error("the call waited too long for the command, and was never passed to it", "BUSY")
     case .abandoned: Self.error("the caller stopped waiting for the answer", "ABANDONED")
     case .ended: Self.error("the command ended before it answered", "COMMAND_FAILED")
