@@ -17,7 +17,9 @@ extension Drive {
   func warnOfLostFiles(of store: Corestore) throws {
     let lost = try needed(store.lostFiles(of: contents().key))
     for problem in lost.prefix(5).compactMap(\.problem) { Messages.warning(problem) }
-    if lost.count > 5 { Messages.warning("and \(counted(lost.count - 5, "more file"))") }
+    if lost.count > 5 {
+      Messages.warning("the store also cannot use the contents of \(counted(lost.count - 5, "more file"))")
+    }
     let folder = try store.fileFolder().path("")
     if lost.contains(where: { $0.condition == .damaged || $0.path.hasPrefix(folder) }) {
       Messages.hint(

@@ -47,7 +47,8 @@ final class ServedDrives {
       let text = names[key].flatMap(\.self) ?? KeyIdentifier.encode(key)
       do { return try add(key, text) } catch {
         if unreadable.insert(key).inserted {
-          Messages.warning("\(text) cannot be read: \(ReplicationJob.toolError(error).message)")
+          Messages.warning(
+            "not serving the drive \(text), because it cannot be read: \(ReplicationJob.toolError(error).message)")
         }
         return []
       }

@@ -91,7 +91,7 @@ struct ProofCommand: ParsableCommand {
     let block: Proof.Block
     do {
       let proof = try FullyRemoteProof(decoding: bytes)
-      guard isExact(proof, bytes) else { throw bad("it has superfluous bytes") }
+      guard isExact(proof, bytes) else { throw bad("it contains extra bytes that are not part of a proof") }
       guard let found = try proof.check(key: key?.key).block else { throw bad("it has no block") }
       block = found
     } catch let error as MerkleError {

@@ -100,8 +100,8 @@ final class StreamBlocks: BlockInput {
     else { return nil }
     throw ToolError(
       .refused,
-      "cannot continue: the input says that \(source) was truncated to "
-        + "\(counted(truncation.length, "block")), but this command has already read it up to length \(next)",
+      "cannot continue: the source (\(source)) was truncated to \(counted(truncation.length, "block")), "
+        + "which removes blocks that this command has already read (up to length \(next))",
       hint: "the blocks that were already appended remain in the log")
   }
 

@@ -15,7 +15,8 @@ struct FolderCheck {
 
   /// Prints what differs: `~` a changed file, `-` a missing one, `+` one that the version does not have.
   func run(_ options: OutputOptions) throws {
-    try FolderSource.check(folder, hint: "give the model first, then the folder")
+    try FolderSource.check(
+      folder, hint: "check the folder's path and the order of the arguments: the model comes first, then the folder")
     let (target, exclusions) = (try FolderTarget(folder, isChanging: false), Exclusions(choice, in: folder))
     var progress = Progress("checked", total: pinned.version.byteCount, unit: .bytes)
     var (steps, known, count) = ([(MirrorStep.Kind, DrivePath)](), Set<DrivePath>(), 0)

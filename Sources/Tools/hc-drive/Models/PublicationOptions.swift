@@ -33,7 +33,9 @@ struct PublicationOptions: ParsableArguments {
   func validate() throws {
     for ref in tags + [branch] { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
     if tags.contains(branch) || tags.contains(ModelOperation.main) {
-      throw ValidationError("\(tags.contains(branch) ? branch : ModelOperation.main) is a branch, and cannot be a tag")
+      throw ValidationError(
+        "cannot use \(tags.contains(branch) ? branch : ModelOperation.main) "
+          + "as a tag, because that is the name of a branch")
     }
   }
 

@@ -77,7 +77,9 @@ struct ImportCommand: ParsableCommand {
     let (folder, last) = name.name(in: store)
     if let known = try name.existing(in: store) {
       guard known.key == outcome.head.key else {
-        throw ToolError(.refused, "another log is already called \(name.text)", hint: "choose another name")
+        throw ToolError(
+          .refused, "cannot import the log as \(name.text), because another log in the store already has that name",
+          hint: "choose another name")
       }
       return
     }

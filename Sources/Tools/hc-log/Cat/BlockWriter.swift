@@ -68,7 +68,8 @@ final class BlockWriter {
       try stream.write(.truncate(StreamTruncate(core: source.key, length: length)))
     } else {
       try output.flush()
-      Messages.warning("\(source.text) was truncated to \(counted(length, "block"))")
+      Messages.warning(
+        "the log \(source.text) was truncated to \(counted(length, "block")) while this command was reading it")
     }
   }
 

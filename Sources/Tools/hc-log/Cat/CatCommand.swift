@@ -65,7 +65,9 @@ struct CatCommand: ParsableCommand {
     if writers, archive != nil { throw ValidationError("--writers cannot be combined with --archive") }
     if writers, log.count > 1 { throw ValidationError("--writers accepts at most one log, which identifies the base") }
     if [records.null, records.lengthPrefixed, raw, isStream].count(where: { $0 }) > 1 {
-      throw ValidationError("only one of --null, --length-prefixed, --raw and --json or --frames can be given")
+      throw ValidationError(
+        "choose only one output format: --null, --length-prefixed, --raw, or a "
+          + "stream of records (such as --json or --frames)")
     }
     if tail != nil, range != .all { throw ValidationError("only one of --tail and --range can be given") }
     if follow, !range.isOpen { throw ValidationError("with --follow, --range must be open-ended, such as 3..") }
@@ -138,7 +140,7 @@ struct CatCommand: ParsableCommand {
     if let named = log.first { return try named.orMember(at: location) { try $0.find(in: store) } }
     guard let key = try RegistryNode.baseKey(in: store) else {
       throw ToolError(
-        .negative, "the store holds no registry",
+        .negative, "--writers needs the name or key of a log here, because the store holds no registry",
         hint: "to print the writers of another base, give its base key or one of its logs")
     }
     return try store.get(key: key, isReadOnly: true)

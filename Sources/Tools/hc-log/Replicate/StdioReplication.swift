@@ -133,8 +133,10 @@ final class StdioReplication: MuxCarrier {
     job.expire(at: now)
     if stream == nil, now >= startTime + settings.handshakeTimeoutMilliseconds {
       throw ToolError(
-        .temporary, "no answer on standard input within \(settings.handshakeTimeoutMilliseconds) ms",
-        hint: "one of the two sides needs --initiator")
+        .temporary,
+        "timed out: the other side of --stdio did not complete the handshake "
+          + "within \(settings.handshakeTimeoutMilliseconds) ms",
+        hint: "check that exactly one of the two sides passes --initiator")
     }
     if now >= lastRead + settings.idleTimeoutMilliseconds {
       throw ToolError(

@@ -152,8 +152,9 @@ final class ViewBuilder {
     else {
       throw ToolError(
         .integrity,
-        "the input reorders log entries that were already final, beginning at place \(length)",
-        hint: "apply the whole output of `ab-linearize order` to a new log")
+        "cannot update the view: the input changes the order of log entries that were "
+          + "already applied as final, beginning at place \(length)",
+        hint: "to build a new view, pipe in the whole output of `ab-linearize order`, and name a new log with --log")
     }
     (state, hasOldEnd, position, hasEnd) = (target, true, length, isLive)
     lastKept = min(lastKept, length)
@@ -269,7 +270,8 @@ final class ViewBuilder {
       mark = try store.write {
         guard try log.local(AppliedMark.key) == mark else {
           throw ToolError(
-            .refused, "another `hdb-view apply` changed the log \(logName) while this command was running",
+            .refused,
+            "stopped, because another `hdb-view apply` changed the log \(logName) while this command was running",
             hint: "choose another log with --log")
         }
         try body()

@@ -44,7 +44,7 @@ struct DiffCommand: ParsableCommand {
   func validate() throws {
     if load == nil, before == nil { throw ValidationError("missing expected argument '<before>'") }
     if load != nil, before != nil || !undoes {
-      throw ValidationError("--load requires --undo, and cannot be combined with lengths")
+      throw ValidationError("--load requires --undo, and cannot be combined with the arguments <before> and <after>")
     }
   }
 

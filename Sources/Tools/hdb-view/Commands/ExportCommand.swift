@@ -32,7 +32,8 @@ struct ExportCommand: ParsableCommand {
     try export.copy(to: file.output)
     try file.finishWriting()
     guard access(path, F_OK) != 0 else {
-      throw ToolError(.refused, "another process created the file \(path) during the export")
+      throw ToolError(
+        .refused, "cannot save the export as \(path), because another process created that file in the meantime")
     }
     try file.commit()
     opened.end()

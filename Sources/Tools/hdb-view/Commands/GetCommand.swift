@@ -38,7 +38,7 @@ struct GetCommand: ParsableCommand {
 
   func validate() throws {
     if words.isEmpty == key.isEmpty {
-      throw ValidationError("give the record's primary key either as an argument or with --key, but not both")
+      throw ValidationError("give the record's primary key in exactly one way: as an argument, or with --key")
     }
   }
 

@@ -105,7 +105,8 @@ struct LoadUndo {
     case .laterUnsigned:
       ToolError(
         .temporary,
-        "writes after the load are not signed yet, so it is not certain which records the undo must leave alone",
+        "cannot undo the load yet: later writes are not signed, so it is not "
+          + "certain which records have changed since the load",
         hint: "try again when this node reaches a majority; "
           + "\(here: "registry-admin status") shows what the node is waiting for")
     case .compacted:
@@ -115,7 +116,7 @@ struct LoadUndo {
           + "into a spare folder with `registry-admin restore`")
     case .notStored:
       ToolError(
-        .temporary, "a part of the history since the load is not stored here",
+        .temporary, "cannot undo the load, because this store lacks a part of the history since the load",
         hint: "a running node fetches the missing history from its peers, "
           + "unless compaction has deleted that history there")
     }
