@@ -125,7 +125,7 @@ import Testing
     #expect(try elsewhere.log("clear", "db-view", "\(gap)").status == 0)
     let cut = try elsewhere.run("hdb-view", ["history", "--json"])
     #expect(cut.status == 3 && cut.lines == Array(history[..<580]), "\(cut.lines.count)")
-    #expect(cut.messages.contains("block \(gap) of the view is not stored here"))
+    #expect(cut.messages.contains("cannot read the records, because block \(gap) of the view is not stored here"))
     for flags in [[], ["--json"]] {
       let scan = try elsewhere.run("hdb-view", ["scan"] + flags)
       #expect(scan.status == 3 && scan.lines.count > 100)
