@@ -133,7 +133,7 @@ import Testing
     let drawn = try run(a, "graph", "--input", "registry/local", "--input", KeyIdentifier.encode(other))
     #expect(drawn.status == 1, "\(drawn.messages)")
     #expect(
-      drawn.messages.contains("cannot read the records, because or the later entries of that log, because block \(missing) is not stored here"),
+      drawn.messages.contains("or the later entries of that log, because block \(missing) is not stored here"),
       "\(drawn.messages)")
     let explained = try run(
       a, "explain", "--input", "registry/local", "--input", KeyIdentifier.encode(other), "\(other):\(missing + 2)")

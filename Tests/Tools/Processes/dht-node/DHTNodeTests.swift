@@ -90,7 +90,9 @@ import Transport
     #expect(find.status == 3 && find.messages.contains("no node of the DHT answers"), "\(find.messages)")
     // A node says so, and stays.
     let node = try DHTProcess("--dht", address)
-    try node.process.wait { _, messages in messages.contains("no node of the DHT answers") }
+    try node.process.wait { _, messages in
+      messages.contains("cannot join the DHT yet, because no other DHT node answers")
+    }
     #expect(try dhtNode("ping", node.address).status == 0)
     try node.stop()
   }

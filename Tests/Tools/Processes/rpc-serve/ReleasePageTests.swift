@@ -96,8 +96,8 @@ struct ReleasePageTests {
       """)
     #expect(
       seen == [
-        "true", "v1", "v2", "true", "true", "v1", "another change was made first", "\(!isLimited)", "\(isLimited)", "",
-        "",
+        "true", "v1", "v2", "true", "true", "v1", "the request was refused, because another change was made first",
+        "\(!isLimited)", "\(isLimited)", "", "",
       ])
     try server.stop()
   }
