@@ -52,9 +52,9 @@ struct VerifyCommand: ParsableCommand {
       throw ToolError(
         .integrity,
         "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "has" : "have") two conflicting histories",
-        hint: "the log was written from two copies of the same store. If the store belongs to a node, give that "
-          + "node an empty store, then run `registry-admin rotate` at another member to replace the node's old "
-          + "key")
+        hint: "the log was written from two copies of its writer's store, which need not be this store. If that "
+          + "writer is a node and other members have the data, give that node an empty store, then run "
+          + "`registry-admin rotate` at another member to replace the node's old key")
     }
     throw ToolError(
       .integrity, "\(bad.count) of \(counted(logs.count, "log")) \(bad.count == 1 ? "is" : "are") damaged",

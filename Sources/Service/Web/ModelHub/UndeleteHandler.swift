@@ -39,8 +39,8 @@ struct UndeleteHandler {
     guard restored.count == undeletion.deletions.count else {
       throw HubError(
         409,
-        "some branches or tags were not restored: either their names are now in use in the model "
-          + "\(undeletion.target), or another write changed the model at the same time"
+        "some versions were not restored, and remain in the trash: either the model \(undeletion.target) "
+          + "already uses the names of their branches or tags, or another write changed the model at the same time"
       )
     }
     if try access.read().hasTagsAgainstRule(undeletion.target) {

@@ -26,7 +26,7 @@ extension HealthSummary {
     case .bootstrap: return "no peer has sent the database yet"
     case .joining: return "this node is not a voting member"
     case .recovery: return "this node must recover its own log"
-    case .interrupted: return "this node is stuck on an unusable log entry"
+    case .interrupted: return "this node cannot apply a log entry"
     case .store: return "this node cannot use its store"
     case .program: return "this node cannot apply an operation"
     case .stage: return "a stage of this node is not working"
