@@ -46,7 +46,10 @@ struct BackupCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("scrub"),
-    help: "First verify a part of the repository (the next part on each run), and replace damaged files.")
+    help: """
+      Before the backup, verify a part of the files in --repository, and replace \
+      those that are damaged. Each run verifies the next part.
+      """)
   var scrubs = false
 
   @Flag(

@@ -42,7 +42,7 @@ extension OrderHistory {
         .negative,
         "cannot place \(names(node)) in the order, because its writer's log "
           + "is unusable from log entry \(gap.node.length) on",
-        hint: "that log entry is part of an incomplete atomic batch, or is not valid in this base")
+        hint: "log entry \(gap.node.length) is part of an incomplete atomic batch, or is not valid in this base")
     }
     return ToolError(
       .negative,

@@ -64,6 +64,6 @@ struct UndoWriter {
     return ToolError(
       .refused, "cannot undo changes to the collection \(name), because it has since been dropped",
       hints: ["\(here: "hdb-view find \(name) --at \(length) --csv") prints the records that the collection had"]
-        + (isOnly ? [] : ["use --collection to undo only the changes to another collection"]))
+        + (isOnly ? [] : ["to undo the changes to a collection that still exists, name it with --collection"]))
   }
 }
