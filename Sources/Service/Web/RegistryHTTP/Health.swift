@@ -30,8 +30,10 @@ enum Health {
   static let unused = HTTPResponse.json(
     [
       "status": "unused",
-      "error": "no proxy is sending uploads to this node: proxies mark such requests with "
-        + "the header X-Sticky, and none has arrived recently", "code": "unused",
+      "error": .string(
+        "no proxy is sending uploads to this node: proxies mark such requests with "
+          + "the header X-Sticky, and none has arrived recently"),
+      "code": "unused",
     ],
     .unavailable)
 
