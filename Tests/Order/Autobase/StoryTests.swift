@@ -214,7 +214,7 @@ import Testing
     try story.restarts("dan")
     try story.joins("fay", "bob", "cat")
     try story.meet("eve", "dan")
-    #expect(story["dan"].fastForwardWait?.contains("checkpoint") == true)
+    #expect(story["dan"].fastForwardWait?.contains("signed state with the system key") == true)
     try story.quarrel("eve", "fay", "dan")
     try story.expectAgreement("fay", "dan")
     #expect(!story["dan"].isFastForwarding)

@@ -29,8 +29,8 @@ import Testing
     (balance, #"{"name": "city", "type": "string"}, "# + balance, "balance must keep position"),
     (#""key": ["id"]"#, #""key": ["login"]"#, "key cannot change"),
     (#""unique": true"#, #""unique": false"#, "unique cannot change"),
-    (index, "", "index by-login is missing"),
-    (#""name": "transfer", "requestType"#, #""name": "send", "requestType"#, "operation transfer is missing"),
+    (index, "", "lacks the index by-login"),
+    (#""name": "transfer", "requestType"#, #""name": "send", "requestType"#, "lacks the operation transfer"),
     (
       index, index + #", {"name": "rich", "collection": "@bank/account", "key": ["balance"], "unique": true}"#,
       "cannot be unique"

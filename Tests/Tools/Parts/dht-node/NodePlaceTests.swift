@@ -39,7 +39,8 @@ import TransportToolKit
     #expect(try NodePlace.others([own, near], than: own) == [near])
     #expect(try NodePlace.others([near, far], than: far) == [near])
     let error = #expect(throws: ToolError.self) { try NodePlace.others([near, far], than: own) }
-    #expect(error?.status == .usage && error?.message.contains("203.0.113.5:1 is on another machine") == true)
+    #expect(
+      error?.status == .usage && error?.message.contains("203.0.113.5:1: that DHT node is on another machine") == true)
   }
 
   @Test func malformedNodesAreRefused() {
