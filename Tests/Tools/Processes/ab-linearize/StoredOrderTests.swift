@@ -42,7 +42,7 @@ import Testing
     let log = try localLog(registry)
     let result = try order(registry) { try log.truncate(to: 2_000) }
     #expect(result.status == 3)
-    #expect(result.messages.contains("was truncated while it was being read"), "\(result.messages)")
+    #expect(result.messages.contains("was truncated during the read"), "\(result.messages)")
     #expect(!result.text.contains("\"type\":\"end\""))
   }
 

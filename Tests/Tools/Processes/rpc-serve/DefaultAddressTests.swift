@@ -28,7 +28,7 @@ import Testing
       window one; window two
       grep -c '^listening .*@127.0.0.1:9737$' one.log
       second=$(sed -n 's/^listening //p' two.log)
-      grep -c "cannot listen on 127.0.0.1:9737: address already in use; using ${second#*@} " two.log
+      grep -c "cannot listen on 127.0.0.1:9737 (address already in use), so using ${second#*@} " two.log
       await grep hint: two.log; grep -c 'hint: .*--peer' two.log
       rpc-call --server $second --timeout 2m --ping >/dev/null; echo $?
       registry-admin run --storage three --listen 127.0.0.1:9737 >/dev/null 2>&1; echo $?
