@@ -134,7 +134,8 @@ import Testing
       """)
     let first = String(decoding: try readFile(store.folder.file("first")), as: UTF8.self)
     #expect(first.hasPrefix("hc-log: error: no space left for disk/store/store.db\n") && !first.contains("try again"))
-    let count = try #require(first.firstMatch(of: #/([0-9]+) records were appended to the log events/#).flatMap { Int($0.1) }, "\(first)")
+    let hint = first.firstMatch(of: #/([0-9]+) records were appended to the log events/#)
+    let count = try #require(hint.flatMap { Int($0.1) }, "\(first)")
     #expect(count > 0)
     #expect(result.lines == ["7", "\(count)", "0", "same", "7", "0", "input:60000"], "\(result.messages)")
   }
