@@ -52,7 +52,8 @@ private struct DistantUpstream {
         """
         export HF_HUB_CACHE='\(workspace.fresh("cache"))' HF_HOME='\(workspace.fresh("home"))' HF_ENDPOINT=\(address)
         export HF_HUB_DISABLE_TELEMETRY=1 HF_HUB_DISABLE_UPDATE_CHECK=1 HF_HUB_DISABLE_PROGRESS_BARS=1
-        unset HF_HUB_OFFLINE HF_TOKEN; '\(Self.checkout)/.build/client/bin/hf' download far/small
+        unset HF_HUB_OFFLINE HF_HUB_DOWNLOAD_TIMEOUT HF_HUB_ETAG_TIMEOUT HF_TOKEN
+        '\(Self.checkout)/.build/client/bin/hf' download far/small
         """)
     }
   }
