@@ -1,4 +1,4 @@
 package enum Version {
   /// Semantic version of all tools; they are released together.
-  package static let current = "0.6.0"
+  package static let current = "0.7.0"
 }
