@@ -493,21 +493,12 @@ let package = Package(
         "AutobaseClassic", "UDX", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC", "Replication", "Registry",
         "RegistryNode",
       ], path: "Tests/Formats", swiftSettings: settings),
-    // What released versions had and stored, seen as from another package; see Tests/Released/README.md.
+    // What released versions have stored, opened as from another package; see Tests/Released/README.md.
     .testTarget(
-      name: "ReleasedTests",
-      dependencies: [
-        "TestSupport", "Autobase", "AutobaseClassic", "AutobaseOrder", "ByteCoding", "CompactEncoding", "Corestore",
-        "DatabaseNode", "DHTRPC", "DynamicCoding", "ExactText", "GraphDrawing", "HyperDB", "HyperDHT", "Hyperbee",
-        "Hypercore",
-        "HypercoreArchive", "HypercoreCrypto", "Hyperdispatch", "Hyperdrive", "Hyperschema", "IndexEncoder", "JSON",
-        "Pipelines", "Protomux", "ProtomuxRPC", "ReadIndex", "Registry", "RegistryClient", "RegistryNode",
-        "Replication",
-        "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
-      ], path: "Tests/Released",
+      name: "ReleasedTests", dependencies: ["TestSupport", "DatabaseNode"], path: "Tests/Released",
       exclude: [
-        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "README.md", "functions",
-        "list", "record",
+        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "fce5f8db", "README.md",
+        "functions", "record",
       ],
       packageAccess: false, swiftSettings: settings),
   ],
