@@ -46,7 +46,6 @@ struct Sections {
       peer.remote.length >= state.length, !peer.isUnproving
     else { return nil }
     let fitting = UInt64(byteCount) / max(state.tree.byteLength / state.length, 1)
-    // A peer of an earlier release refuses sections above its first gap, and is then asked for single blocks.
     let limit = peer.have.firstMissing(
       from: first, limit: min(limit, first + min(fitting, SectionMessage.maximumCount)))
     var end = first

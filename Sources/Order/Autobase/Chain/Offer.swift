@@ -52,7 +52,7 @@ extension Offer: CompactCodable {
 /// What a node knows of the others at the moment.
 package struct Company: Hashable, Sendable {
   package var offers: [Offer] = []
-  /// Whether a connected node makes no offers, as those of other programs and of earlier releases.
+  /// Whether a connected node makes no offers. JavaScript nodes make none.
   package var hasPlainPeer = true
   /// The logs of the nodes that are known, and not up.
   package var absent: [Fixed32] = []
