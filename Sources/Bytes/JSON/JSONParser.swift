@@ -24,9 +24,9 @@ extension JSON {
   /// Parses a complete UTF-8 text and keeps the exact value of every number, whatever its size. For values that are
   /// passed on.
   ///
-  /// No case can hold a number that a double would change, and a new case would break programs that switch over all
-  /// cases. Such a number is therefore an ``object(_:)`` without members that carries its text. ``unsigned``,
-  /// ``double``, ``object`` and the writer handle it, so their callers need not know.
+  /// The enum has no case for a number that a double would change. Such a number is an ``object(_:)`` without members
+  /// that carries the number's text. ``unsigned``, ``double``, ``object`` and the writer handle such an object, so
+  /// their callers need not know.
   package init(parsingExactly bytes: [UInt8]) throws(JSONError) {
     var parser = JSONParser(bytes: bytes)
     parser.keepsNumbers = true
