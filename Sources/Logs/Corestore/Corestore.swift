@@ -5,7 +5,7 @@ public import HypercoreCrypto
 /// A store of logs, or a namespace of one.
 ///
 /// Use a store, and everything made from it, on one thread at a time, for example in an actor. Threads that work in
-/// parallel each open the directory, or share a ``CommitQueue``.
+/// parallel each open the directory.
 ///
 /// A store keeps many logs in one directory. A program finds them by name, key, discovery key, manifest or key pair, and can
 /// write several in one transaction. Any number of processes can use the store at once.

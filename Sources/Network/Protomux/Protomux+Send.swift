@@ -44,9 +44,6 @@ extension Protomux {
     if corkCount == 0 { endBatch(unwrapsSingle: unwrapsSingle) }
   }
 
-  /// Whether finished frames wait to be sent.
-  public var hasFrames: Bool { !frameRanges.isEmpty }
-
   /// Passes every finished frame to `body`, in order and without a copy, and removes it.
   public mutating func drainFrames<E: Error>(_ body: (UnsafeRawBufferPointer) throws(E) -> Void) throws(E) {
     guard !frameRanges.isEmpty else { return }

@@ -50,7 +50,7 @@ import HypercoreCrypto
 /// it has seen a tail or merge that is final as far as it can know, continue with that one. A tail reached this way
 /// is final; otherwise all tails it has seen become final together. Each final group includes all its ancestors, of
 /// any writer, sorted among themselves; groups never mix. ``NodeOrder`` does this for a list of messages,
-/// ``NodeStream`` for messages as they arrive, and ``OrderHistory`` explains why each node is where it is.
+/// and ``OrderHistory`` explains why each node is where it is.
 ///
 /// ## Applying
 ///

@@ -175,7 +175,7 @@ import Testing
     try log.append([[1]])
     try log.append(all, lyingIn: file("file", all), at: 0)
     #expect(mkdir(directory.file("copy"), 0o700) == 0)
-    try store.writeSnapshot(to: directory.file("copy/store.db"))
+    try Snapshot(of: store, to: directory.file("copy/store.db")).finish()
     #expect(try version("copy") == 1 && Corestore.restoreSchema(directory: directory.file("copy")).isEmpty)
     let copy = try Corestore(directory: directory.file("copy"), options: StoreOptions(isReadOnly: true))
     let copied = try copy.get(key: log.key)

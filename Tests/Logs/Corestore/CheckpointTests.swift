@@ -170,16 +170,12 @@ private struct CopyRun {
 private final class ReadingThread: @unchecked Sendable {
   private let started = Semaphore()
   private let ended = Semaphore()
-  private let isStopped = Box(Flag())
-
-  private struct Flag: ~Copyable, Sendable {
-    let value = Atomic(false)
-  }
+  private let isStopped = Atomic(false)
 
   init(_ directory: String) throws {
     try WorkerThread.detach(stackByteCount: 8 << 20) { [self] in
       let store = try? Corestore(directory: directory, options: StoreOptions(isReadOnly: true))
-      while !isStopped.value.value.load(ordering: .relaxed) {
+      while !isStopped.load(ordering: .relaxed) {
         _ = try? store?.read { usleep(2_000) }
         started.post()
       }
@@ -190,7 +186,24 @@ private final class ReadingThread: @unchecked Sendable {
   func waitForRead() { started.wait() }
 
   func stop() {
-    isStopped.value.value.store(true, ordering: .relaxed)
+    isStopped.store(true, ordering: .relaxed)
     ended.wait()
   }
+}
+
+private final class Semaphore: Sendable {
+  private nonisolated(unsafe) let handle: UnsafeMutablePointer<sem_t>
+
+  init() {
+    handle = .allocate(capacity: 1)
+    sem_init(handle, 0, 0)
+  }
+
+  deinit {
+    sem_destroy(handle)
+    handle.deallocate()
+  }
+
+  func post() { sem_post(handle) }
+  func wait() { while sem_wait(handle) != 0 && errno == EINTR {} }
 }

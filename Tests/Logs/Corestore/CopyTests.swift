@@ -110,7 +110,7 @@ import Testing
     try make()
     mkdir(folder.file("new"), 0o700)
     let store = try Corestore(directory: path, options: StoreOptions(isReadOnly: true))
-    try store.writeSnapshot(to: folder.file("new/store.db"))
+    try Snapshot(of: store, to: folder.file("new/store.db")).finish()
     #expect(try Command("ls", [folder.file("new")]).run().text == "store.db\n")
     #expect(try !readFile(folder.file("new/store.db")).contains(Array(path.utf8)))
     var info = stat()

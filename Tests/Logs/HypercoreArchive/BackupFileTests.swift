@@ -109,14 +109,14 @@ import Testing
   @Test func missingFileIsTold() throws {
     unlink(directory.file("store/" + name))
     #expect(throws: BackupError.self) { try backup() }
-    #expect(throws: StoreError.self) { try store.writeSnapshot(to: directory.file("snapshot")) }
-    #expect(access(directory.file("snapshot"), F_OK) != 0)
   }
 
   @Test(arguments: [false, true]) func copyOfTheDatabaseHasTheBlocks(isSalvage: Bool) throws {
     mkdir(directory.file("copy"), 0o700)
     let path = directory.file("copy/store.db")
-    if isSalvage { try store.writeSalvage(to: path) } else { try store.writeSnapshot(to: path) }
+    let snapshot = try Snapshot(of: store, to: path, isSalvage: isSalvage)
+    for file in snapshot.files { try snapshot.absorb(file, isSalvage: isSalvage) }
+    try snapshot.finish()
     #expect(try copied() == all)
     let facts = "PRAGMA user_version; SELECT contiguous_length FROM areas"
     #expect(try Command("sqlite3", ["-readonly", path, facts]).run().text == "1\n8\n")

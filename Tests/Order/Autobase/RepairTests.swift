@@ -108,9 +108,6 @@ import Testing
     #expect(again.length == base.length)
     #expect((again.application as? RecordedApplication)?.applied == 3)
     #expect(try blocks(again) == blocks(base))
-    try again.rebuildTip()
-    try again.advance()
-    #expect(again.length == base.length)
   }
 
   /// A node that knows nothing but the base's key finds the newest signed state by itself.

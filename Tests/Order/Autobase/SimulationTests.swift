@@ -109,7 +109,6 @@ private struct Simulation {
       let history = try base.orderHistory()
       let tip = history.entries[history.indexedCount...].map(\.node)
       #expect(tip == base.linearizer.tipNodes.map { Checkout($0) }, "seed \(seed)")
-      #expect(try base.openOrder().entries.map(\.node) == tip, "seed \(seed)")
       let outline = try base.orderOutline()
       #expect(Array(outline.nodes) == history.entries.map(\.node), "seed \(seed)")
       #expect(outline.indexedCount == history.indexedCount && outline.count == history.entries.count, "seed \(seed)")

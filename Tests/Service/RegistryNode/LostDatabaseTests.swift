@@ -117,7 +117,7 @@ import Testing
   private func write(
     at member: MemoryCluster.Member, in cluster: MemoryCluster, copy: String
   ) throws -> (before: UInt64, after: UInt64) {
-    try member.node.store.writeSnapshot(to: copy)
+    try Snapshot(of: member.node.store, to: copy).finish()
     let before = member.node.base.local?.length ?? 0
     for i in 0..<3 { try member.put("later \(i)") }
     member.driver.committed(at: cluster.now)

@@ -3,9 +3,6 @@ enum Protobuf {
   /// The size of a base-128 varint: 1 to 10 bytes.
   static func size(_ value: UInt64) -> Int { value < 0x80 ? 1 : (70 - value.leadingZeroBitCount) / 7 }
 
-  /// The size of a length-delimited field with `count` bytes of content, with its tag and length.
-  static func fieldSize(_ count: Int) -> Int { 1 + size(UInt64(count)) + count }
-
   static func append(_ value: UInt64, to bytes: inout [UInt8]) { Self.bytes(of: value) { bytes.append($0) } }
 
   /// Passes on the bytes of a varint.

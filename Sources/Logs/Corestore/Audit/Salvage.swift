@@ -1,17 +1,5 @@
 internal import CSQLite
 
-extension Corestore {
-  /// Copies the readable content of a store with damaged pages into a new database file, where ``writeSnapshot(to:)``
-  /// fails. Blocks on damaged pages, and damaged blocks of the store's files, are left out.
-  ///
-  /// - Throws: ``StoreError/corrupt(path:detail:)`` when even the list of logs cannot be read.
-  public func writeSalvage(to path: String) throws {
-    let snapshot = try Snapshot(of: self, to: path, isSalvage: true)
-    for file in snapshot.files { try snapshot.absorb(file, isSalvage: true) }
-    try snapshot.finish()
-  }
-}
-
 /// Copies the rows of a damaged database one by one. Source and copy have separate connections, because a connection
 /// that has met a damaged page refuses to write.
 struct Salvage {

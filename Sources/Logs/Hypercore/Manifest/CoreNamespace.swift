@@ -6,10 +6,6 @@ internal import HypercoreCrypto
 public enum CoreNamespace {
   /// Begins the signed bytes of a tree.
   public static let tree = namespace("hypercore", 0)
-  /// Begins the capability that the initiator of a replication sends.
-  public static let replicateInitiator = namespace("hypercore", 1)
-  /// Begins the capability that the responder of a replication sends.
-  public static let replicateResponder = namespace("hypercore", 2)
   /// Begins the hashed bytes of a core key.
   public static let manifest = namespace("hypercore", 3)
   /// The default namespace of signers.

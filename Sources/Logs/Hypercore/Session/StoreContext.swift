@@ -49,7 +49,6 @@ public final class StoreContext {
   private var isPoisoned = false
   private var changes = 0
   private var touched: [AreaState] = []
-  private var actionsAfterCommit: [() -> Void] = []
   private var actionsAfterRollback: [() -> Void] = []
 
   /// Creates a context for a storage without an open transaction.
@@ -203,7 +202,6 @@ public final class StoreContext {
     isPoisoned = false
     for state in touched { state.didRollBack() }
     touched.removeAll()
-    actionsAfterCommit.removeAll()
     let actions = actionsAfterRollback
     actionsAfterRollback.removeAll()
     for action in actions.reversed() { action() }
@@ -214,13 +212,10 @@ public final class StoreContext {
     if changes != 0 { seenVersion = storage.version }
     changes = 0
     actionsAfterRollback.removeAll()
-    guard !touched.isEmpty || !actionsAfterCommit.isEmpty else { return }
+    guard !touched.isEmpty else { return }
     let states = touched
     touched.removeAll(keepingCapacity: true)
-    let actions = actionsAfterCommit
-    actionsAfterCommit.removeAll()
     for state in states { state.didCommit() }
-    for action in actions { action() }
   }
 
   /// Must be called before every change to the storage.
@@ -238,11 +233,6 @@ public final class StoreContext {
       state.changeCount &+= 1
       touched.append(state)
     }
-  }
-
-  /// Runs `action` after the open write transaction has committed, or at once when there is none.
-  public func afterCommit(_ action: @escaping () -> Void) {
-    if kind == .write { actionsAfterCommit.append(action) } else { action() }
   }
 
   /// Runs `action` if the open write transaction is rolled back. Does nothing when there is none.

@@ -24,7 +24,6 @@ struct FastForwardState {
   var isTargetNew = false
   /// Minimum number of blocks that a prompt move must gain.
   var minimum = FastForward.defaultMinimum
-  var isForced = false
 
   var marks: [Survey.Lead.ID: Mark] = [:]
   /// What the last survey has lacked, and the lengths at which it reads other cores.
@@ -104,9 +103,6 @@ extension Autobase {
   /// Accepts the next longer signed state even if it gains little, until something is applied again.
   public func preferFastForward() { fastForwardState.minimum = 1 }
 
-  /// Moves the base to the newest signed state of its system core even if that gains nothing, as a repair.
-  public func forceFastForward() { fastForwardState.isForced = true }
-
   /// Starts, continues or ends a fast-forward. Call it after everything that may have stored blocks, and at
   /// ``fastForwardDeadline``.
   ///
@@ -168,7 +164,6 @@ extension Autobase {
     var state = fastForwardState
     defer { fastForwardState = state }
     let (own, prompt) = (Survey.Lead.ID(core: systemKey, isOffered: false), length + (isInStep ? 2_048 : state.minimum))
-    if exchange(&state.isForced, with: false) { return FastForward(own, nil, awaited: 1, self, now: now) }
     if exchange(&state.isTargetNew, with: false), let target = state.target {
       return FastForward(.init(core: target, isOffered: false), nil, awaited: 1, worthwhile: prompt, self, now: now)
     }

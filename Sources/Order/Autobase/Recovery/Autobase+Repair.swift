@@ -6,9 +6,6 @@ import HypercoreCrypto
 /// Returns to a complete state when the data stored next to the logs is damaged (docs/reference/formats/autobase.md §13).
 /// Nothing is lost: the writers' logs hold everything after that state, and it is ordered and applied again.
 extension Autobase {
-  /// Drops everything that is not final, and applies it again.
-  public func rebuildTip() throws { try change { try dropTip() } }
-
   /// Returns to a signed state whose views are complete, or to the beginning if there is none.
   ///
   /// - Parameter earlier: a state of an earlier system core, to look there.

@@ -29,15 +29,6 @@ extension Autobase {
     Dictionary(uniqueKeysWithValues: try system.allMembers(at: indexedLength).map { ($0.key, $0.member.length) })
   }
 
-  /// The order of only the nodes that are not final yet. Positions count from there.
-  ///
-  /// - Parameter keptBytes: number of bytes to keep of each value.
-  public func openOrder(keptBytes: Int = .max) throws -> OrderHistory {
-    let start = try graphStart(at: indexedLength, indexedInfo)
-    let input = try order(of: writers(), from: start, [IndexerEpoch(indexers: start.indexers)])
-    return try OrderHistory(input, keptBytes: keptBytes)
-  }
-
   private func wholeOrder() throws -> OrderWalk.Input {
     let writers = try writers()
     let (start, epochs) = try OrderStart(self, writers, end: indexedLength).find(in: self)

@@ -50,10 +50,6 @@ public struct LegacyWakeup: Sendable, Hashable {
   }
 }
 
-/// The earlier name. `Replication` uses it for the messages of current peers.
-@available(*, deprecated, renamed: "LegacyWakeup")
-public typealias WakeupMessage = LegacyWakeup
-
 extension LegacyWakeup: CompactCodable {
   public func encode(into writer: inout ByteCoding.Writer) {
     writer.uint(version)

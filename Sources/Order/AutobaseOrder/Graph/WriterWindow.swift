@@ -45,7 +45,7 @@ package final class WriterWindow {
   private static func cost(of node: Node) -> Int { 1 + (node.value?.count ?? 0) / 256 }
 
   /// Removes the first node, which must be indexed and processed.
-  func shift() { take().unlink() }
+  package func shift() { take().unlink() }
 
   /// Removes and returns the first node, which must be indexed and processed. The caller must unlink it from other
   /// nodes.

@@ -84,7 +84,7 @@ extension Linearizer {
   ///
   /// - Parameter isOptimistic: whether the message is marked as optimistic.
   @discardableResult
-  func add(
+  package func add(
     to window: WriterWindow, batch: UInt64, value: [UInt8]?, heads: [Checkout], isOptimistic: Bool
   ) -> Node {
     let node = Node(

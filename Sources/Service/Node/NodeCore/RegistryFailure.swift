@@ -49,16 +49,6 @@ extension RegistryFailure {
   }
 }
 
-extension RegistryFailure {
-  /// Whether the call can succeed later without any change by its caller.
-  public var isPostponement: Bool {
-    switch self {
-    case .missingBlock, .busy, .repliesAreLarge: true
-    case .unknownMethod, .undecodable, .refused, .store: false
-    }
-  }
-}
-
 extension RegistryFailure: CustomStringConvertible {
   public var description: String {
     switch self {

@@ -80,11 +80,15 @@ struct OrderGraphs {
   }
 
   func order(every count: Int) throws {
-    let stream = NodeStream(indexers: keys)
+    let linearizer = Linearizer(indexers: keys)
     var indexed = 0
     for (i, node) in nodes.enumerated() {
-      guard stream.add(node.message, of: keys[node.writer]) else { throw BenchError("a node came too early") }
-      if (i + 1) % count == 0 || i == nodes.count - 1 { indexed += stream.update()?.indexed.count ?? 0 }
+      linearizer.add(
+        to: linearizer.open(keys[node.writer], offset: 0), batch: node.message.batch, value: node.message.value,
+        heads: node.message.heads, isOptimistic: false)
+      guard (i + 1) % count == 0 || i == nodes.count - 1, let update = linearizer.update() else { continue }
+      for node in update.indexed { node.writer.shift() }
+      indexed += update.indexed.count
     }
     guard indexed * 10 > nodes.count * 9 else { throw BenchError("only \(indexed) nodes are final") }
   }

@@ -1,0 +1,6 @@
+internal import Glibc
+
+package enum Priority {
+  /// Lets the system run all other threads before this one.
+  package static func giveWay() { _ = nice(15) }
+}
