@@ -30,12 +30,11 @@ extension Hyperbee {
   ///   - range: the bounds in bytes; everything by default.
   ///   - reverse: whether to start at the upper end.
   ///   - limit: the maximum number of entries; nil or negative for all.
-  public func range(_ range: KeyRange = KeyRange(), reverse: Bool = false, limit: Int? = nil) throws -> RangeIterator {
-    try self.range(range, reverse: reverse, limit: limit, followsValues: false)
-  }
-
-  /// - Parameter followsValues: whether the caller will get the entry whose key each value is.
-  package func range(_ range: KeyRange, reverse: Bool, limit: Int?, followsValues: Bool) throws -> RangeIterator {
+  ///   - followsValues: whether the caller will also get the entry whose key each value is, as a reader of an index does.
+  ///     A bee over a peer's log then fetches those entries together with the range.
+  public func range(
+    _ range: KeyRange = KeyRange(), reverse: Bool = false, limit: Int? = nil, followsValues: Bool = false
+  ) throws -> RangeIterator {
     try log.reading {
       try RangeIterator(self, range: bounds(range), reverse: reverse, limit: limit, followsValues: followsValues)
     }

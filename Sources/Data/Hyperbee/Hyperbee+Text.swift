@@ -11,7 +11,7 @@ extension Hyperbee {
   public func put(_ key: String, _ value: String) throws { try put(Array(key.utf8), Array(value.utf8)) }
 
   /// The entries of a range of texts, in the order of their bytes: `for entry in try bee.entries("a"..<"b")`. They are all
-  /// in memory at once; ``range(_:reverse:limit:)-(TextRange,_,_)`` reads one after the other.
+  /// in memory at once; ``range(_:reverse:limit:)`` reads one after the other.
   public func entries(_ range: some TextRange, reverse: Bool = false, limit: Int? = nil) throws -> [Entry] {
     try self.range(range, reverse: reverse, limit: limit).collect()
   }

@@ -40,7 +40,7 @@ import Transport
     (settings.requestMilliseconds, settings.idleMilliseconds) = (240_000, 240_000)
     change(&settings)
     let server = try await HTTPServer.start(
-      on: Self.loop, address: .tcp(host: "127.0.0.1", port: 0), service: echo, settings: settings)
+      on: Self.loop, endpoints: [.init(.tcp(host: "127.0.0.1", port: 0))], service: echo, settings: settings)
     guard case .tcp(_, let port) = server.address else { return (server, 0) }
     return (server, port)
   }

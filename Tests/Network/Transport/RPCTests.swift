@@ -124,9 +124,9 @@ import Testing
     let closed = Mutex<TransportError?>(nil)
     let answer = Mutex<[UInt8]?>(nil)
     // The call leaves with the end of the handshake, so that the connection is never idle before it.
-    try await RPCClient.connect(
+    _ = try await RPCClient.connect(
       on: server.loop, to: PeerAddress(publicKey: server.keyPair.publicKey, address: server.address),
-      keyPair: .random(), settings: other,
+      keyPair: .random(), settings: other, channel: RPCChannel(),
       onOpen: { client in
         client.call("later", [5], timeoutMilliseconds: nil) { result in answer.withLock { $0 = try? result.get() } }
       }, onClose: { reason in closed.withLock { $0 = reason } })

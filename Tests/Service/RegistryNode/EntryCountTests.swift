@@ -59,7 +59,7 @@ import Testing
       cluster.connectAll()
       try cluster.settle()
       for (member, known) in zip(cluster.members, known) {
-        #expect(try EntryCount.count(member.node.records.database(), from: known) == known.count + 4)
+        #expect(try EntryCount.count(in: member.node.records.database(), from: known) == known.count + 4)
       }
     }
   }

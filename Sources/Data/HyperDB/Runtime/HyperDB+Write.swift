@@ -6,21 +6,13 @@ extension HyperDB {
   /// Inserts a record, or replaces the one with the same key. ``flush()`` writes it.
   ///
   /// Members that the collection's struct lacks are not stored, as in the reference implementation: so a program can write
-  /// a newer record with an older schema. ``insert(_:_:isStrict:)`` can refuse them.
+  /// a newer record with an older schema.
   ///
-  /// - Throws: ``DatabaseError/unknownCollection(_:)``, an `EncodingError` or `IndexError` when the record does not fit
-  ///   its struct or keys, and errors of the bee.
-  public func insert(_ collection: String, _ record: Value) throws {
-    try insert(collection, record, isStrict: false)
-  }
-
-  /// Inserts a record as ``insert(_:_:)`` does, and can refuse one that would lose a value, such as that of a misspelt
-  /// member.
-  ///
-  /// - Parameter isStrict: whether to refuse members that the collection's struct lacks, instead of ignoring them. The
+  /// - Parameter isStrict: whether to refuse such members, for example a misspelt one, instead of ignoring them. The
   ///   members of nested structs are not checked.
-  /// - Throws: ``DatabaseError/fieldNotFound(_:)`` for such a member, and the errors of ``insert(_:_:)``.
-  public func insert(_ collection: String, _ record: Value, isStrict: Bool) throws {
+  /// - Throws: ``DatabaseError/unknownCollection(_:)``, ``DatabaseError/fieldNotFound(_:)`` for a refused member, an
+  ///   `EncodingError` or `IndexError` when the record does not fit its struct or keys, and errors of the bee.
+  public func insert(_ collection: String, _ record: Value, isStrict: Bool = false) throws {
     try bee.log.reading { try put(collection, record, isStrict) }
   }
 

@@ -1,7 +1,7 @@
 public import IndexEncoder
 
 extension Batch {
-  /// The entries of a range in key order, with the operations of this batch. See ``Hyperbee/range(_:reverse:limit:)``.
+  /// The entries of a range in key order, with the operations of this batch. See ``Hyperbee/range(_:reverse:limit:followsValues:)``.
   public func entries(
     _ range: KeyRange = KeyRange(), reverse: Bool = false, limit: Int? = nil
   ) throws

@@ -38,7 +38,7 @@ public struct CodedBee<KeyCodec: BeeCodec, ValueCodec: BeeCodec> {
   /// The entry of `key`; nil when there is none.
   public func get(_ key: KeyCodec.Value) throws -> Entry? { try bee.get(keyCodec.encode(key)).map(decode) }
 
-  /// The entries of a range in key order. See ``Hyperbee/range(_:reverse:limit:)``.
+  /// The entries of a range in key order. See ``Hyperbee/range(_:reverse:limit:followsValues:)``.
   public func entries(
     _ range: Bounds<KeyCodec.Value> = Bounds(), reverse: Bool = false, limit: Int? = nil
   ) throws -> [Entry] {

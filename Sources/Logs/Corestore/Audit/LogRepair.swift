@@ -22,16 +22,13 @@ extension Corestore {
   /// Repairs a damaged log: computes damaged hashes again where the blocks below are correct, and deletes damaged
   /// blocks, so that replication fetches them again. Keeps everything that is sound.
   ///
-  /// - Parameter isDryRun: whether to leave the store unchanged.
+  /// - Parameters:
+  ///   - blocks: the blocks to repair, along with the hashes between them and the head; nil for all blocks.
+  ///   - isDryRun: whether to leave the store unchanged.
   /// - Throws: ``StoreError``, also when pages of the file are damaged.
-  public func repair(_ record: CoreRecord, isDryRun: Bool = false) throws -> LogRepair {
-    try repair(record, blocks: 0..<BlockID.limit, isDryRun: isDryRun)
-  }
-
-  /// The same for some blocks, and the hashes between them and the head.
-  package func repair(_ record: CoreRecord, blocks: Range<UInt64>, isDryRun: Bool) throws -> LogRepair {
+  public func repair(_ record: CoreRecord, blocks: Range<UInt64>? = nil, isDryRun: Bool = false) throws -> LogRepair {
     func repair() throws -> LogRepair {
-      var mender = LogMender(record, context.storage, isDryRun: isDryRun, blocks: blocks)
+      var mender = LogMender(record, context.storage, isDryRun: isDryRun, blocks: blocks ?? 0..<BlockID.limit)
       try mender.run()
       return mender.repair
     }

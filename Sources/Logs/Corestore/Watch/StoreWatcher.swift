@@ -9,7 +9,7 @@ internal import Glibc
 /// from a commit of this process, and one wake-up may stand for many commits.
 public final class StoreWatcher {
   /// Becomes readable after a commit, for event loops. Call ``drain()`` before reading the store. -1 when the system
-  /// provides no notifications; then only ``wait(timeoutMilliseconds:)`` works, by polling.
+  /// provides no notifications; then only ``wait(timeoutMilliseconds:orReadable:)`` works, by polling.
   public let fileDescriptor: Int32
   /// How often the files are checked in addition to notifications.
   public static let pollMilliseconds = 1000
@@ -38,14 +38,6 @@ public final class StoreWatcher {
 
   deinit { if fileDescriptor >= 0 { close(fileDescriptor) } }
 
-  /// Waits for a commit.
-  ///
-  /// - Parameter timeoutMilliseconds: the longest time to wait.
-  /// - Returns: whether there may have been a commit. False after the time-out or a signal.
-  public func wait(timeoutMilliseconds: Int) -> Bool {
-    wait(timeoutMilliseconds: timeoutMilliseconds, orReadable: -1)
-  }
-
   /// Waits for a commit, or until another descriptor is readable. Use that descriptor for signals, because one may
   /// arrive just before the wait.
   ///
@@ -54,7 +46,7 @@ public final class StoreWatcher {
   ///   - descriptor: the other descriptor. A negative one is never readable.
   /// - Returns: whether there may have been a commit. False after the time-out or a signal, and when only the other
   ///   descriptor is readable.
-  public func wait(timeoutMilliseconds: Int, orReadable descriptor: Int32) -> Bool {
+  public func wait(timeoutMilliseconds: Int, orReadable descriptor: Int32 = -1) -> Bool {
     var remaining = timeoutMilliseconds
     while true {
       watch()

@@ -129,7 +129,7 @@ public struct Audit: Sendable {
   ///     leaves.
   /// - Throws: only errors of the closures and of `nodes`.
   public init(
-    of head: Head, and earlier: [Earlier] = [], under verifier: Verifier?, knowing known: Known,
+    of head: Head, and earlier: [Earlier] = [], under verifier: Verifier?, knowing known: Known = Known(),
     nodes: some NodeReader, block: (UInt64) throws -> [UInt8]?,
     firstBlock: (Range<UInt64>) throws -> UInt64? = { _ in nil }
   ) throws {
@@ -149,16 +149,6 @@ public struct Audit: Sendable {
     for index in FlatTree.Roots(from: 0, to: head.length) {
       try check(nodes.node(at: index), at: index, nodes, block, firstBlock)
     }
-  }
-
-  /// Checks a complete log.
-  public init(
-    of head: Head, and earlier: [Earlier] = [], under verifier: Verifier?, nodes: some NodeReader,
-    block: (UInt64) throws -> [UInt8]?,
-    firstBlock: (Range<UInt64>) throws -> UInt64? = { _ in nil }
-  ) throws {
-    try self.init(
-      of: head, and: earlier, under: verifier, knowing: Known(), nodes: nodes, block: block, firstBlock: firstBlock)
   }
 
   private mutating func checkHead(_ head: Head, _ verifier: Verifier?, _ nodes: some NodeReader) throws {

@@ -1,4 +1,4 @@
-public import Logging
+package import Logging
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -27,24 +27,16 @@ public final class HTTPServer: Sendable {
     (self.state, self.endpoints, address) = (state, endpoints, endpoints[0].address)
   }
 
-  /// Starts to listen.
+  /// Starts to listen at one or more endpoints. If an endpoint cannot be used, the others are closed again.
   ///
   /// - Parameters:
   ///   - service: answers the requests; retained as long as the server.
   ///   - logger: gets connections refused because of a limit at notice level, and failures of the system to accept any at
   ///     error level, with a `hint`.
-  /// - Throws: `listenFailed` when the address cannot be used.
-  public static func start(
-    on loop: TransportLoop, address: TransportAddress, service: any HTTPService,
-    settings: HTTPServerSettings = HTTPServerSettings(), logger: Logger = Logger(label: "http")
-  ) async throws(TransportError) -> HTTPServer {
-    try await start(on: loop, endpoints: [Endpoint(address)], service: service, settings: settings, logger: logger)
-  }
-
-  /// The same for one or more endpoints. If an endpoint cannot be used, the others are closed again.
+  /// - Throws: `listenFailed` when an address cannot be used.
   package static func start(
-    on loop: TransportLoop, endpoints: [Endpoint], service: any HTTPService, settings: HTTPServerSettings,
-    logger: Logger
+    on loop: TransportLoop, endpoints: [Endpoint], service: any HTTPService,
+    settings: HTTPServerSettings = HTTPServerSettings(), logger: Logger = Logger(label: "http")
   ) async throws(TransportError) -> HTTPServer {
     let state = State(eventLoop: loop.group.next(), service: service, settings: settings, logger: logger)
     var endpoints = endpoints

@@ -56,25 +56,20 @@ public final class DHTEndpoint: @unchecked Sendable {
     let onRound: (Result<Int, DHTFailure>) -> Void
   }
 
-  /// Binds the socket. When all nodes are on this machine, it is out of reach for others.
+  /// Binds the socket.
   ///
   /// - Parameters:
   ///   - nodes: the nodes that are asked first, which know the others.
+  ///   - isLocal: whether to stay on the loopback, out of reach for other machines. By default the endpoint stays there
+  ///     when all nodes are on this machine.
   ///   - isServing: whether others are to connect to this side.
-  public convenience init(
-    on loop: TransportLoop, nodes: [DatagramSocket.Address], isServing: Bool = false
-  ) throws(TransportError) {
-    try self.init(on: loop, nodes: nodes, isLocal: nodes.allSatisfy(\.host.isLoopback), isServing: isServing)
-  }
-
-  /// - Parameters:
-  ///   - isLocal: whether to stay on the loopback.
   ///   - ports: the first one that is free is taken; 0 is any.
   ///   - relayFolder: where to remember, for later processes, through which nodes servers were reached.
-  package init(
-    on loop: TransportLoop, nodes: [DatagramSocket.Address], isLocal: Bool, isServing: Bool, ports: [UInt16] = [0],
-    relayFolder: String? = nil
+  public init(
+    on loop: TransportLoop, nodes: [DatagramSocket.Address], isLocal: Bool? = nil, isServing: Bool = false,
+    ports: [UInt16] = [0], relayFolder: String? = nil
   ) throws(TransportError) {
+    let isLocal = isLocal ?? nodes.allSatisfy(\.host.isLoopback)
     relayCache = relayFolder.map { RelayCache(folder: $0, bootstrapNodes: nodes) }
     sockets = try DHTSockets(on: loop, host: IPv4Address(bits: isLocal ? 0x7f00_0001 : 0), ports: ports)
     var settings = HyperSettings(dht: DHTSettings(serverPort: sockets.server.address.port))

@@ -30,6 +30,7 @@ public final class RPCClient: Sendable {
   ///
   /// - Parameters:
   ///   - serverKey: the only public key that this side accepts of the server.
+  ///   - keyPair: proves who calls.
   ///   - channelIdentifier: the id of the RPC channel; the server's key when nil.
   ///   - capabilitySecret: the secret that the server requires; nil for none.
   ///   - onClose: called on the event loop after the connection was closed.
@@ -41,25 +42,13 @@ public final class RPCClient: Sendable {
   ) async throws(TransportError) -> RPCClient {
     try await connect(
       on: loop, to: PeerAddress(publicKey: serverKey, address: address), keyPair: keyPair, settings: settings,
-      channelIdentifier: channelIdentifier, capabilitySecret: capabilitySecret, onOpen: { _ in }, onClose: onClose)
+      channel: RPCChannel(identifier: channelIdentifier), secret: capabilitySecret, onClose: onClose)
   }
 
-  /// The same, for a caller that knows its first calls.
+  /// Connects to a server and proves both keys, for a channel with any name.
   ///
   /// - Parameter onOpen: called on the event loop as soon as the server has proved its key. Calls that it makes leave with
   ///   the first bytes of the connection.
-  @discardableResult
-  public static func connect(
-    on loop: TransportLoop, to server: PeerAddress, keyPair: KeyPair, settings: TransportSettings = TransportSettings(),
-    channelIdentifier: [UInt8]? = nil, capabilitySecret: Fixed32? = nil,
-    onOpen: @escaping @Sendable (RPCClient) -> Void, onClose: (@Sendable (TransportError) -> Void)? = nil
-  ) async throws(TransportError) -> RPCClient {
-    try await connect(
-      on: loop, to: server, keyPair: keyPair, settings: settings, channel: RPCChannel(identifier: channelIdentifier),
-      secret: capabilitySecret, onOpen: onOpen, onClose: onClose)
-  }
-
-  /// The same, for a channel with any name.
   package static func connect(
     on loop: TransportLoop, to server: PeerAddress, keyPair: KeyPair, settings: TransportSettings, channel: RPCChannel,
     secret: Fixed32? = nil, onOpen: @escaping @Sendable (RPCClient) -> Void = { _ in },
@@ -98,16 +87,6 @@ public final class RPCClient: Sendable {
     part.onClose = onClose
     onOpen(RPCClient(connection, part))
     return ConnectionRouter([part])
-  }
-
-  /// Connects to a server and proves both keys.
-  ///
-  /// - Parameter keyPair: proves who calls.
-  /// - Throws: the reason why no connection was made.
-  public static func connect(
-    to server: PeerAddress, keyPair: KeyPair = .random(), on loop: TransportLoop = .shared
-  ) async throws(TransportError) -> RPCClient {
-    try await connect(on: loop, to: server.address, serverKey: server.publicKey, keyPair: keyPair)
   }
 
   /// The address of the server, also when it was found by its key.

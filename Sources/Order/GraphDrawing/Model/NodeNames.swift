@@ -16,16 +16,10 @@ public struct NodeNames: Sendable {
   ///
   /// - Parameters:
   ///   - labels: replace the keys of writers. A label that two writers share is not used.
+  ///   - leastPrefixLength: the fewest characters to show of each key.
   ///   - text: converts a key to its full text.
   public init(
-    _ keys: some Sequence<Fixed32>, labels: [Fixed32: String] = [:], text: @escaping @Sendable (Fixed32) -> String
-  ) {
-    self.init(keys, labels: labels, leastPrefixLength: 4, text: text)
-  }
-
-  /// The same, with at least so many characters of each key.
-  package init(
-    _ keys: some Sequence<Fixed32>, labels: [Fixed32: String], leastPrefixLength: Int,
+    _ keys: some Sequence<Fixed32>, labels: [Fixed32: String] = [:], leastPrefixLength: Int = 4,
     text: @escaping @Sendable (Fixed32) -> String
   ) {
     self.keys = Set(keys).sorted()

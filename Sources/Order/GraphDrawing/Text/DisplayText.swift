@@ -38,11 +38,9 @@ public enum DisplayText {
   public static func width(_ text: String) -> Int { TextWidth.of(text) }
 
   /// The beginning of a text that fits into `room` columns. An ellipsis marks omitted text.
-  public static func cut(_ text: String, to room: Int, isASCII: Bool = false) -> String {
-    cut(text, to: room, isASCII: isASCII, keepsNumbersWhole: false)
-  }
-
-  static func cut(_ text: String, to room: Int, isASCII: Bool, keepsNumbersWhole: Bool) -> String {
+  ///
+  /// - Parameter keepsNumbersWhole: whether to omit all of a number of which only a part would fit.
+  public static func cut(_ text: String, to room: Int, isASCII: Bool = false, keepsNumbersWhole: Bool = false) -> String {
     guard width(text) > room else { return text }
     let mark = ellipsis(isASCII)
     guard room > mark.count else { return String(mark.prefix(max(room, 0))) }

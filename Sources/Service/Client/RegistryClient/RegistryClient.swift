@@ -38,7 +38,7 @@ public struct RegistryClient: Sendable {
   public static func connect(
     to node: PeerAddress, keyPair: KeyPair = .random(), on loop: TransportLoop = .shared
   ) async throws(TransportError) -> RegistryClient {
-    RegistryClient(try await RPCClient.connect(to: node, keyPair: keyPair, on: loop))
+    RegistryClient(try await RPCClient.connect(on: loop, to: node.address, serverKey: node.publicKey, keyPair: keyPair))
   }
 
   /// Connects to the first reachable one of several nodes of a database. The client then reconnects and fails over by
@@ -74,22 +74,17 @@ public struct RegistryClient: Sendable {
   }
 
   /// A client on the same connection whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> RegistryClient { once(key) {} }
-
-  /// Like ``once(_:)``. `onReplay` is called before a write returns or throws the outcome of an earlier attempt.
-  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> RegistryClient {
+  ///
+  /// - Parameters:
+  ///   - onReplay: called before a write returns or throws the outcome of an earlier attempt.
+  ///   - onExpectedRefusal: called before a write returns that a node without a majority has stored although its own records
+  ///     refuse it. Such a node stores the write because the final order decides.
+  public func once(
+    _ key: String, onReplay: @escaping @Sendable () -> Void = {}, onExpectedRefusal: (@Sendable () -> Void)? = nil
+  ) -> RegistryClient {
     var client = self
     client.options.once = (key, onReplay)
-    return client
-  }
-
-  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
-  /// decides. `onExpectedRefusal` is called before such a write returns.
-  public func once(
-    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
-  ) -> RegistryClient {
-    var client = once(key, onReplay: onReplay)
-    client.options.onExpectedRefusal = onExpectedRefusal
+    if let onExpectedRefusal { client.options.onExpectedRefusal = onExpectedRefusal }
     return client
   }
 

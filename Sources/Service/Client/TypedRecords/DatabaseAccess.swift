@@ -94,23 +94,17 @@ extension DatabaseAccess {
   }
 
   /// The same database, whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> some DatabaseAccess { once(key) {} }
-
-  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
-  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> some DatabaseAccess {
-    var access = ConfiguredAccess(self)
-    access.options.once = (key, onReplay)
-    return access
-  }
-
-  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
-  /// decides. `onExpectedRefusal` is called before such a write returns.
+  ///
+  /// - Parameters:
+  ///   - onReplay: called before a write returns or throws the outcome of an earlier attempt.
+  ///   - onExpectedRefusal: called before a write returns that a node without a majority has stored although its own records
+  ///     refuse it. Such a node stores the write because the final order decides.
   public func once(
-    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
+    _ key: String, onReplay: @escaping @Sendable () -> Void = {}, onExpectedRefusal: (@Sendable () -> Void)? = nil
   ) -> some DatabaseAccess {
     var access = ConfiguredAccess(self)
     access.options.once = (key, onReplay)
-    access.options.onExpectedRefusal = onExpectedRefusal
+    if let onExpectedRefusal { access.options.onExpectedRefusal = onExpectedRefusal }
     return access
   }
 }

@@ -17,17 +17,13 @@ public struct Records<Record: Codable & Sendable>: Sendable {
   public func reading(_ consistency: Consistency) -> Records { Records(database.reading(consistency), name) }
 
   /// The same records, whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> Records { Records(database.once(key), name) }
-
-  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
-  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> Records {
-    Records(database.once(key, onReplay: onReplay), name)
-  }
-
-  /// Like ``once(_:onReplay:)``. A node without a majority also stores a write that its own records refuse, since the final order
-  /// decides. `onExpectedRefusal` is called before such a write returns.
+  ///
+  /// - Parameters:
+  ///   - onReplay: called before a write returns or throws the outcome of an earlier attempt.
+  ///   - onExpectedRefusal: called before a write returns that a node without a majority has stored although its own records
+  ///     refuse it. Such a node stores the write because the final order decides.
   public func once(
-    _ key: String, onReplay: @escaping @Sendable () -> Void, onExpectedRefusal: @escaping @Sendable () -> Void
+    _ key: String, onReplay: @escaping @Sendable () -> Void = {}, onExpectedRefusal: (@Sendable () -> Void)? = nil
   ) -> Records {
     Records(database.once(key, onReplay: onReplay, onExpectedRefusal: onExpectedRefusal), name)
   }

@@ -129,16 +129,11 @@ public final class CardExchange {
   ///   - role: our role on the secure stream.
   ///   - handshakeHash: 64 bytes that identify the connection.
   ///   - remotePublicKey: the key that the other side has proved.
+  ///   - isStranger: whether the peer is not admitted, so that this node receives its cards but sends none.
   /// - Returns: the object that handles the channel's events, or nil when the channel cannot be opened.
   public func attach(
-    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32? = nil
-  ) -> CardPeer? {
-    attach(carrier, role: role, handshakeHash: handshakeHash, remotePublicKey: remotePublicKey, isStranger: false)
-  }
-
-  /// - Parameter isStranger: whether the peer is not admitted, so that this node receives its cards but sends none.
-  package func attach(
-    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32?, isStranger: Bool
+    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32? = nil,
+    isStranger: Bool = false
   ) -> CardPeer? {
     // Send no greeting to a peer that is not admitted: it gets no logs, and must show its card whatever its cluster.
     let rest = isStranger || greeting == Greeting() ? [] : greeting.encoded()

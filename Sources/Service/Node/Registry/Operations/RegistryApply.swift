@@ -1,4 +1,4 @@
-public import Database
+package import Database
 
 /// The rule that turns ordered operations into the registry's view. See the module's head comment.
 public struct RegistryApply: Sendable {
@@ -28,16 +28,9 @@ public struct RegistryApply: Sendable {
   ///
   /// - Throws: only errors of the view and the host, when their storage fails.
   @discardableResult
-  public mutating func apply(
-    _ message: [UInt8], to view: RegistryView, host: some RegistryHost
-  ) throws -> Outcome {
-    try apply(message, from: nil, to: view, host: host, programs: nil)
-  }
-
-  @discardableResult
   package mutating func apply(
-    _ message: [UInt8], from origin: DatabaseRule.Origin?, to view: RegistryView, host: some RegistryHost,
-    programs: (any OperationPrograms)?
+    _ message: [UInt8], from origin: DatabaseRule.Origin? = nil, to view: RegistryView, host: some RegistryHost,
+    programs: (any OperationPrograms)? = nil
   ) throws -> Outcome {
     let result = try DatabaseRule(programs: programs).apply(message, from: origin, to: view.records, host: host)
     let outcome = Outcome(rawValue: result.rawValue) ?? .applied

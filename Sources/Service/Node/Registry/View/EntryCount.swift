@@ -18,10 +18,9 @@ public struct EntryCount: Sendable, Hashable {
   private let treeHash: Fixed32
 
   /// Reads the number that is stored with a view, if it is still valid.
-  public init?(storedWith view: Hypercore) throws { try self.init(of: Self.collection, storedWith: view) }
-
+  ///
   /// - Parameter collection: a full name.
-  package init?(of collection: String, storedWith view: Hypercore) throws {
+  public init?(of collection: String = EntryCount.collection, storedWith view: Hypercore) throws {
     guard let bytes = try view.userData(Self.userDataKey(collection)), let stored = try? Self(decoding: bytes) else {
       return nil
     }
@@ -39,11 +38,9 @@ public struct EntryCount: Sendable, Hashable {
   }
 
   /// The number of entries in a database over the view, counted from a known number unless that is newer.
-  public static func count(_ database: HyperDB, from known: EntryCount?) throws -> Int {
-    try count(collection, in: database, from: known)
-  }
-
-  package static func count(_ collection: String, in database: HyperDB, from known: EntryCount?) throws -> Int {
+  public static func count(
+    _ collection: String = EntryCount.collection, in database: HyperDB, from known: EntryCount?
+  ) throws -> Int {
     // Counting from a known number takes memory for each tree node that has changed since.
     guard let known, known.length <= database.version, database.version - known.length <= 1 << 20 else {
       return try database.count(collection)
@@ -52,9 +49,7 @@ public struct EntryCount: Sendable, Hashable {
   }
 
   /// Stores the number with the view. Peers never see it.
-  public func store(with view: Hypercore) throws { try store(of: Self.collection, with: view) }
-
-  package func store(of collection: String, with view: Hypercore) throws {
+  public func store(of collection: String = EntryCount.collection, with view: Hypercore) throws {
     try view.setUserData(Self.userDataKey(collection), encoded())
   }
 

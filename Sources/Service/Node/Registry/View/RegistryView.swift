@@ -87,18 +87,15 @@ public final class RegistryView {
 
   /// The size in bytes at which a page of entries ends.
   public static let maximumPageSize = RecordScan.maximumPageSize
-  /// The maximum number of entries that are checked for one page.
-  public static let maximumScan = RecordScan.maximumCheckCount
 
   /// One page of the entries that pass all filters of a request, in the order of their names, and the name to continue
   /// from.
   ///
-  /// A page ends at the limit of the request, at ``maximumPageSize``, or after ``maximumScan`` entries were checked. So
-  /// a page can have fewer entries than requested, or even none; more pages follow as long as `next` is set.
-  public func list(_ request: ListRequest) throws -> ListResponse { try list(request) { _ in true } }
-
-  /// One page of the entries that pass all filters of a request and another one; see ``list(_:)``.
-  public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool) throws -> ListResponse {
+  /// A page ends at the limit of the request, at ``maximumPageSize``, or once the scan has checked its maximum of
+  /// entries. So a page can have fewer entries than requested, or even none; more pages follow as long as `next` is set.
+  ///
+  /// - Parameter isWanted: a further filter.
+  public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool = { _ in true }) throws -> ListResponse {
     var (scan, work) = (RecordScan(request.plan.range), Int.max)
     let page = try scan.advance(in: database, work: &work) {
       Entry($0).map { request.wants($0) && isWanted($0) } == true

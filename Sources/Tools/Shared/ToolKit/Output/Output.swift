@@ -25,12 +25,9 @@ public final class Output {
   package var onClose: () -> Void = {}
 
   /// Creates a writer to `descriptor`, which it does not close; messages call it `name`.
-  public convenience init(descriptor: Int32, name: String) {
-    self.init(descriptor: descriptor, name: name, isBrief: nil)
-  }
-
+  ///
   /// - Parameter isBrief: the form of text; nil for the brief form on a terminal, and the full form elsewhere.
-  init(descriptor: Int32, name: String, isBrief: Bool?) {
+  public init(descriptor: Int32, name: String, isBrief: Bool? = nil) {
     self.descriptor = descriptor
     self.name = name
     isTerminal = System.isTerminal(descriptor)
@@ -163,13 +160,9 @@ public final class Output {
 extension Output {
   /// Adds arbitrary bytes. A terminal accepts only text, unless `force` is set.
   ///
+  /// - Parameter hint: another way that the command offers, for the error.
   /// - Throws: ``ToolError`` with status ``ExitStatus/usage`` for binary data on a terminal.
-  public func writeData(_ bytes: [UInt8], force: Bool = false) throws(ToolError) {
-    try writeData(bytes, force: force, hint: nil)
-  }
-
-  /// The same, with a hint at another way that the command offers.
-  package func writeData(_ bytes: [UInt8], force: Bool = false, hint: String?) throws(ToolError) {
+  public func writeData(_ bytes: [UInt8], force: Bool = false, hint: String? = nil) throws(ToolError) {
     if isTerminal, !force, !Terminal.isText(bytes) {
       throw ToolError(
         .usage, "refusing to write binary data to the terminal",
