@@ -41,11 +41,6 @@ func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     path: "Sources/Tools/" + name, swiftSettings: settings)
 }
 
-/// A program can import every module that its products need, so these bring the former names of merged modules, too.
-func product(_ name: String, _ targets: [String]) -> Product {
-  .library(name: name, targets: targets + ["ExactText", "DynamicCoding"])
-}
-
 /// The files of the page's script; `Page.swift` joins them.
 let pageScripts = [
   "branches", "card", "changes", "commands", "confirm", "conflicts", "csv", "dataset", "elements", "files", "filters",
@@ -59,25 +54,25 @@ let chosenTests = Context.environment["HYPERTOOLS_TESTS"]?.split(separator: ",")
 let package = Package(
   name: "hypertools",
   products: [
-    product("Hypercore", ["Hypercore", "HypercoreCrypto", "CompactEncoding"]),
-    product("Corestore", ["Corestore"]),
-    product("HypercoreArchive", ["HypercoreArchive", "ZstdFrames"]),
-    product("Hyperbee", ["Hyperbee"]),
-    product("HyperDB", ["HyperDB", "Hyperschema", "Hyperdispatch", "IndexEncoder"]),
-    product("Hyperdrive", ["Hyperdrive"]),
-    product("Autobase", ["Autobase", "AutobaseOrder"]),
-    product("AutobaseClassic", ["AutobaseClassic"]),
-    product("GraphDrawing", ["GraphDrawing", "AutobaseClassic"]),
-    product("ProtomuxRPC", ["ProtomuxRPC", "Protomux", "HypercoreCrypto"]),
-    product("Registry", ["Registry", "JSON"]),
-    product("RegistryNode", ["RegistryNode", "ReadIndex"]),
-    product("RegistryClient", ["RegistryClient", "Registry", "TypedRecords"]),
-    product("DatabaseNode", ["DatabaseNode", "ReadIndex"]),
-    product("Replication", ["Replication", "Protomux"]),
-    product("Transport", ["Transport"]),
-    product("StoreNode", ["StoreNode"]),
-    product("UDX", ["UDX"]),
-    product("FuzzTargets", ["FuzzTargets", "ZstdFrames", "StoreBackup"]),
+    .library(name: "Hypercore", targets: ["Hypercore", "HypercoreCrypto", "CompactEncoding"]),
+    .library(name: "Corestore", targets: ["Corestore"]),
+    .library(name: "HypercoreArchive", targets: ["HypercoreArchive"]),
+    .library(name: "Hyperbee", targets: ["Hyperbee"]),
+    .library(name: "HyperDB", targets: ["HyperDB", "Hyperschema", "Hyperdispatch", "IndexEncoder"]),
+    .library(name: "Hyperdrive", targets: ["Hyperdrive"]),
+    .library(name: "Autobase", targets: ["Autobase", "AutobaseOrder"]),
+    .library(name: "AutobaseClassic", targets: ["AutobaseClassic"]),
+    .library(name: "GraphDrawing", targets: ["GraphDrawing", "AutobaseClassic"]),
+    .library(name: "ProtomuxRPC", targets: ["ProtomuxRPC", "Protomux", "HypercoreCrypto"]),
+    .library(name: "Registry", targets: ["Registry", "JSON"]),
+    .library(name: "RegistryNode", targets: ["RegistryNode"]),
+    .library(name: "RegistryClient", targets: ["RegistryClient", "Registry", "TypedRecords"]),
+    .library(name: "DatabaseNode", targets: ["DatabaseNode"]),
+    .library(name: "Replication", targets: ["Replication", "Protomux"]),
+    .library(name: "Transport", targets: ["Transport"]),
+    .library(name: "StoreNode", targets: ["StoreNode"]),
+    .library(name: "UDX", targets: ["UDX"]),
+    .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
   ],
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
@@ -318,13 +313,6 @@ let package = Package(
       dependencies: [
         "hc-log", "hc-drive", "registry-admin", "ab-linearize", "hdb-view", "rpc-serve", "rpc-call", "dht-node",
       ], path: "Sources/Tools/Shared/every-tool", swiftSettings: settings),
-
-    // Modules that were merged into others. Each only passes on the one that has its declarations now.
-    library("Bytes/Former/ExactText", ["ByteCoding"]),
-    library("Bytes/Former/DynamicCoding", ["CompactEncoding"]),
-    library("Logs/Former/ZstdFrames", ["HypercoreArchive"]),
-    library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
-    library("Service/Former/ReadIndex", ["QueryIndex"]),
 
     // What tests share.
     .target(

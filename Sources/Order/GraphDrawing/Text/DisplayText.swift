@@ -40,7 +40,8 @@ public enum DisplayText {
   /// The beginning of a text that fits into `room` columns. An ellipsis marks omitted text.
   ///
   /// - Parameter keepsNumbersWhole: whether to omit all of a number of which only a part would fit.
-  public static func cut(_ text: String, to room: Int, isASCII: Bool = false, keepsNumbersWhole: Bool = false) -> String {
+  public static func cut(_ text: String, to room: Int, isASCII: Bool = false, keepsNumbersWhole: Bool = false) -> String
+  {
     guard width(text) > room else { return text }
     let mark = ellipsis(isASCII)
     guard room > mark.count else { return String(mark.prefix(max(room, 0))) }

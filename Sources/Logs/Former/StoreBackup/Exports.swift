@@ -1,2 +1,0 @@
-// Programs that were written against a release may import this name.
-@_exported public import HypercoreArchive
