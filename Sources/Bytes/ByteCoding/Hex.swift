@@ -1,43 +1,55 @@
 /// Bytes as lowercase hexadecimal text, two digits per byte.
+///
+/// The loops have no branches and no tables, so that the compiler converts many bytes at once.
 public enum Hex {
   /// The lowercase hex digits of `bytes`.
   public static func encode(_ bytes: some Sequence<UInt8>) -> String {
-    var digits: [UInt8] = []
-    digits.reserveCapacity(bytes.underestimatedCount * 2)
-    for byte in bytes {
-      digits.append(digit(byte >> 4))
-      digits.append(digit(byte & 15))
+    let bytes = Array(bytes)
+    return String(unsafeUninitializedCapacity: 2 * bytes.count) { digits in
+      if let start = digits.baseAddress { encode(bytes, to: start) }
+      return 2 * bytes.count
     }
-    return String(decoding: digits, as: UTF8.self)
   }
 
   /// The bytes that `text` spells, in either case. Nil when its length is odd or a character is not a hex digit.
   public static func decode(_ text: some StringProtocol) -> [UInt8]? {
-    let digits = text.utf8
-    guard digits.count % 2 == 0 else { return nil }
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(digits.count / 2)
-    var high: UInt8?
-    for character in digits {
-      guard let value = value(character) else { return nil }
-      if let first = high {
-        bytes.append(first << 4 | value)
-        high = nil
-      } else {
-        high = value
-      }
-    }
-    return bytes
+    var text = String(text)
+    return text.withUTF8 { decode(digits: UnsafeRawBufferPointer($0)) }
   }
 
-  private static func digit(_ value: UInt8) -> UInt8 { value < 10 ? 48 + value : 87 + value }
-
-  private static func value(_ character: UInt8) -> UInt8? {
-    switch character {
-    case 48...57: character - 48
-    case 65...70: character - 55
-    case 97...102: character - 87
-    default: nil
+  /// Writes two digits for each byte. The caller provides the room for them.
+  package static func encode(_ bytes: [UInt8], to target: UnsafeMutableRawPointer) {
+    bytes.withUnsafeBufferPointer { source in
+      for i in 0..<source.count {
+        let pair = UInt16(digit(source[i] >> 4)) | UInt16(digit(source[i] & 15)) << 8
+        target.storeBytes(of: pair.littleEndian, toByteOffset: 2 &* i, as: UInt16.self)
+      }
     }
+  }
+
+  /// Like ``decode(_:)``, for text that is not in a string.
+  package static func decode(digits: UnsafeRawBufferPointer) -> [UInt8]? {
+    guard digits.count % 2 == 0 else { return nil }
+    guard let source = digits.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return [] }
+    let count = digits.count / 2
+    var allBits: UInt8 = 0
+    let bytes = [UInt8](unsafeUninitializedCapacity: count) { target, filled in
+      var bits: UInt8 = 0
+      for i in 0..<count {
+        let (high, low) = (value(source[2 &* i]), value(source[2 &* i &+ 1]))
+        bits |= high | low
+        target[i] = high << 4 | low
+      }
+      (filled, allBits) = (count, bits)
+    }
+    return allBits < 16 ? bytes : nil
+  }
+
+  private static func digit(_ value: UInt8) -> UInt8 { value &+ (value < 10 ? 48 : 87) }
+
+  /// The value of a digit; 255 for any other character.
+  private static func value(_ character: UInt8) -> UInt8 {
+    let (number, letter) = (character &- 48, (character | 32) &- 97)
+    return min(number < 10 ? number : 255, letter < 6 ? letter &+ 10 : 255)
   }
 }

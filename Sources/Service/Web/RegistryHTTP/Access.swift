@@ -1,4 +1,4 @@
-import CSodium
+import CompactEncoding
 package import HTTP
 import JSON
 import RegistryCalls
@@ -220,13 +220,10 @@ public struct Access: Sendable {
 
   /// The password in the credentials of `Basic`: `USER:PASSWORD` in base 64.
   private static func password(_ credentials: String) -> String? {
-    let size = credentials.utf8.count
-    var bytes = [UInt8](repeating: 0, count: size)
-    var count = 0
-    guard sodium_base642bin(&bytes, size, credentials, size, nil, &count, nil, sodium_base64_VARIANT_ORIGINAL) == 0,
-      let colon = bytes[..<count].firstIndex(of: UInt8(ascii: ":"))
-    else { return nil }
-    return String(decoding: bytes[(colon + 1)..<count], as: UTF8.self)
+    guard let bytes = Base64.decode(credentials), let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else {
+      return nil
+    }
+    return String(decoding: bytes[(colon + 1)...], as: UTF8.self)
   }
 
   private func unauthorized(_ text: String) -> Refusal {

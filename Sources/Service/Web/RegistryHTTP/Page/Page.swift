@@ -1,4 +1,5 @@
 import CSodium
+import CompactEncoding
 import HTTP
 import HypercoreCrypto
 
@@ -47,9 +48,7 @@ enum Page {
     let bytes = Array(text.utf8)
     var hash = [UInt8](repeating: 0, count: Int(crypto_hash_sha256_BYTES))
     crypto_hash_sha256(&hash, bytes, UInt64(bytes.count))
-    var encoded = [CChar](repeating: 0, count: 64)
-    sodium_bin2base64(&encoded, encoded.count, hash, hash.count, Int32(sodium_base64_VARIANT_ORIGINAL))
-    return "sha256-" + String(decoding: encoded.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    return "sha256-" + Base64.encode(hash)
   }
 }
 

@@ -5,7 +5,6 @@ import JSON
 /// Writes records as lines of JSON. The most frequent types, nodes and blocks, are written without a JSON tree.
 package struct LineEncoder {
   private let keys = KeyTexts()
-  private let hex = HexTables()
   private var scratch: [UInt8] = []
 
   package init() {}
@@ -41,7 +40,7 @@ package struct LineEncoder {
     let end = extra.isEmpty ? size.count : size.count - 2
     output.append(byteCount: end + scratch.count) { target in
       let base = target.baseAddress.unsafelyUnwrapped
-      var writer = LineWriter(base, keys, hex)
+      var writer = LineWriter(base, keys)
       line.write(to: &writer)
       precondition(writer.count == size.count, "a line has the size that was measured")
       scratch.withUnsafeBytes { rest in
@@ -86,13 +85,11 @@ struct LineSize: LineSink {
 struct LineWriter: LineSink {
   private let base: UnsafeMutableRawPointer
   private let keys: KeyTexts
-  private let tables: HexTables
   private(set) var count = 0
 
-  init(_ base: UnsafeMutableRawPointer, _ keys: KeyTexts, _ tables: HexTables) {
+  init(_ base: UnsafeMutableRawPointer, _ keys: KeyTexts) {
     self.base = base
     self.keys = keys
-    self.tables = tables
   }
 
   mutating func literal(_ text: StaticString) {
@@ -124,7 +121,7 @@ struct LineWriter: LineSink {
   }
 
   mutating func hex(_ bytes: [UInt8]) {
-    tables.encode(bytes, to: base + count)
+    Hex.encode(bytes, to: base + count)
     count += 2 * bytes.count
   }
 }

@@ -9,7 +9,6 @@ import HypercoreCrypto
 /// of the usual kind. For any other line it returns nil, and the general parser decides.
 package final class LineScanner {
   private let keys = KeyTexts()
-  private let hex = HexTables()
 
   /// Creates a scanner with an empty key cache.
   package init() {}
@@ -17,7 +16,7 @@ package final class LineScanner {
   /// Parses a line; nil when the general parser must read it.
   package func record(_ line: UnsafeRawBufferPointer) -> StreamRecord? {
     guard let base = line.baseAddress else { return nil }
-    var cursor = LineCursor(position: base, end: base + line.count, keys: keys, hex: hex)
+    var cursor = LineCursor(position: base, end: base + line.count, keys: keys)
     guard cursor.take("{\"type\":\""), let type = cursor.restOfString() else { return nil }
     if type.is("node") { return cursor.node().map { .node($0) } }
     if type.is("block") { return cursor.block().map { .block($0) } }
@@ -30,7 +29,6 @@ struct LineCursor {
   var position: UnsafeRawPointer
   let end: UnsafeRawPointer
   let keys: KeyTexts
-  let hex: HexTables
 
   /// Skips the given bytes; false when the line continues differently.
   @inline(__always)
@@ -90,7 +88,7 @@ struct LineCursor {
   @inline(__always)
   mutating func bytes() -> [UInt8]? {
     guard take("\""), let text = restOfString() else { return nil }
-    return hex.decode(text)
+    return Hex.decode(digits: text)
   }
 
   /// Parses a key in z-base-32.
