@@ -1,3 +1,5 @@
+import ByteCoding
+
 /// The header fields of a message, in order. Names are equal whatever their case.
 public struct HTTPFields: Sendable {
   /// The name and value of each field.
@@ -32,9 +34,7 @@ public struct HTTPFields: Sendable {
 
   /// A text without the spaces and tabs around it.
   static func trimmed(_ text: Substring) -> String {
-    var bytes = text.utf8.drop { $0 == 0x20 || $0 == 0x09 }
-    while let last = bytes.last, last == 0x20 || last == 0x09 { bytes = bytes.dropLast() }
-    return String(decoding: bytes, as: UTF8.self)
+    String(decoding: text.utf8.trimmed { $0 == 0x20 || $0 == 0x09 }, as: UTF8.self)
   }
 
   private static func isSame(_ a: String, _ b: String) -> Bool {

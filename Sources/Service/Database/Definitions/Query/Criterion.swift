@@ -1,3 +1,4 @@
+import ByteCoding
 package import CompactEncoding
 package import JSON
 package import SchemaJSON
@@ -75,7 +76,7 @@ extension RecordCollection {
   package func conditions(typed text: String) throws(FormError) -> [Criterion] {
     guard var next = beginning(of: text[...]) else {
       let name = text.prefix { !"<>=!".contains($0) }
-      if name.count < text.count { _ = try field(String(name.trimmed)) }
+      if name.count < text.count { _ = try field(String(name.trimmed { $0 == " " })) }
       throw FormError("expected a field, one of = != < <= > >=, and a value, found \(text.prefix(100))")
     }
     var found: [Criterion] = []
@@ -85,11 +86,11 @@ extension RecordCollection {
         value.count > 1 && "'\"".contains(value.first ?? " ") && value.first == value.last
       }
       let more = rest.indices.lazy.filter { rest[$0...].prefix(5).lowercased() == " and " }.compactMap { place in
-        let value = rest[..<place].trimmed
+        let value = rest[..<place].trimmed { $0 == " " }
         let isWhole = isQuoted(value) || !"'\"".contains(value.first ?? " ")
         return isWhole ? self.beginning(of: rest[place...].dropFirst(5)).map { (value: value, next: $0) } : nil
       }.first
-      let value = more?.value ?? rest.trimmed
+      let value = more?.value ?? rest.trimmed { $0 == " " }
       // A mistyped second condition would become part of the value, and silently select other records.
       let isOneText = isQuoted(value) && value.count { $0 == value.first } == 2
       guard isOneText || !value.contains(where: "<>=".contains) else {
@@ -130,13 +131,5 @@ extension RecordCollection {
     var condition = Criterion(field, comparison, Value(json))
     condition.fitsKey = (try? value(json, of: field)) == condition.value
     return condition
-  }
-}
-
-extension Substring {
-  fileprivate var trimmed: Substring {
-    var text = drop { $0 == " " }
-    while text.last == " " { text.removeLast() }
-    return text
   }
 }

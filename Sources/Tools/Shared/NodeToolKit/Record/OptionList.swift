@@ -1,3 +1,4 @@
+import ByteCoding
 import Corestore
 import Glibc
 import JSON
@@ -171,10 +172,10 @@ package struct OptionList: Equatable {
     var number = 0
     while let bytes = try reader.next() {
       number += 1
-      let line = Self.trimmed(String(decoding: bytes, as: UTF8.self)[...])
+      let line = String(decoding: bytes, as: UTF8.self).trimmed
       if line.isEmpty || line.hasPrefix("#") { continue }
       let name = line.prefix { !$0.isWhitespace && $0 != "=" }
-      var value: String? = String(Self.trimmed(line[name.endIndex...].dropFirst()))
+      var value: String? = String(line[name.endIndex...].dropFirst().trimmed)
       if let text = value, !Self.isPlain(text) { value = text.isEmpty ? "" : (try? JSON(parsing: text))?.string }
       guard name.hasPrefix("-"), let value else {
         throw ToolError(
@@ -205,13 +206,7 @@ package struct OptionList: Equatable {
 
   /// Whether a value can stand without quotes. One that looks like a shell's quotes or comment cannot.
   private static func isPlain(_ value: String) -> Bool {
-    !value.isEmpty && trimmed(value[...]) == value && !"\"'".contains(value.prefix(1)) && !value.contains(" #")
+    !value.isEmpty && value.trimmed == value && !"\"'".contains(value.prefix(1)) && !value.contains(" #")
       && value.utf8.allSatisfy { $0 >= 0x20 }
-  }
-
-  private static func trimmed(_ text: Substring) -> Substring {
-    var rest = text.drop(while: \.isWhitespace)
-    while rest.last?.isWhitespace == true { rest.removeLast() }
-    return rest
   }
 }

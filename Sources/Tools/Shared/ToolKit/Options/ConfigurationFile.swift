@@ -1,3 +1,5 @@
+import ByteCoding
+
 /// A configuration file with lines of the form `name = value`.
 ///
 /// Blank lines and lines that begin with `#` or `;` are ignored. A name without a value counts as not set, like an

@@ -110,13 +110,3 @@ public struct Settings: Sendable {
     return value.milliseconds
   }
 }
-
-extension StringProtocol {
-  /// The text without leading and trailing white space.
-  var trimmed: SubSequence {
-    guard let first = firstIndex(where: { !$0.isWhitespace }), let last = lastIndex(where: { !$0.isWhitespace }) else {
-      return self[startIndex..<startIndex]
-    }
-    return self[first...last]
-  }
-}
