@@ -97,11 +97,12 @@ let package = Package(
     .systemLibrary(name: "CMemmem", path: "Sources/C/CMemmem"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
     .systemLibrary(name: "CStrictSQL", path: "Sources/C/CStrictSQL", pkgConfig: "sqlite3"),
+    .systemLibrary(name: "CWidth", path: "Sources/C/CWidth"),
     .systemLibrary(name: "CYaml", path: "Sources/C/CYaml", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
     // Bytes: pure encodings.
-    library("Bytes/Basics", ["ByteCoding"]),
+    library("Bytes/Basics", ["ByteCoding", "CWidth"]),
     library("Bytes/JSON", ["ByteCoding"]),
     library("Bytes/ByteCoding"),
     library("Bytes/CompactEncoding", ["ByteCoding", "JSON"]),
@@ -338,6 +339,7 @@ let package = Package(
       swiftSettings: settings),
 
     // Tests of modules.
+    tests("Bytes/Basics"),
     tests("Bytes/ByteCoding"),
     tests("Bytes/JSON"),
     tests("Bytes/CompactEncoding", ["JSON"]),

@@ -2,15 +2,16 @@ import Glibc
 
 /// A time since 1970 in UTC, as in RFC 3339: `2026-05-04T03:02:01.000Z`.
 package func timeText(milliseconds: UInt64) -> String {
-  var seconds = Int(milliseconds / 1_000)
-  var parts = tm()
+  let fraction = String(1_000 + milliseconds % 1_000).dropFirst()
+  return timeText(seconds: Int(milliseconds / 1_000), format: "%Y-%m-%dT%H:%M:%S.\(fraction)Z")
+}
+
+/// A time since 1970 in UTC, in a format of `strftime`. Days and months are English, since no tool sets a locale.
+package func timeText(seconds: Int, format: String) -> String {
+  var (seconds, parts) = (seconds, tm())
   gmtime_r(&seconds, &parts)
-  func digits(_ number: Int, _ count: Int) -> String {
-    let text = String(number)
-    return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
+  return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 64) { text in
+    let count = strftime(text.baseAddress!, text.count, format, &parts)
+    return String(decoding: UnsafeRawBufferPointer(text).prefix(count), as: UTF8.self)
   }
-  let date = [(Int(parts.tm_year) + 1900, 4), (Int(parts.tm_mon) + 1, 2), (Int(parts.tm_mday), 2)]
-  let clock = [parts.tm_hour, parts.tm_min, parts.tm_sec].map { digits(Int($0), 2) }
-  return date.map { digits($0.0, $0.1) }.joined(separator: "-") + "T" + clock.joined(separator: ":")
-    + "." + digits(Int(milliseconds % 1_000), 3) + "Z"
 }

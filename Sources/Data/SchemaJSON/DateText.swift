@@ -72,6 +72,9 @@ package enum DateText {
   }
 
   /// The days from 1970 to the first of a month, which may be the thirteenth.
+  ///
+  /// Every node must store the same time for a text. `timegm` would not: under a time zone such as `right/UTC` it adds
+  /// leap seconds.
   private static func days(_ year: Int64, _ month: Int64) -> Int64 {
     // In years that begin with March, a leap day is the last one. Another 400 keep them positive.
     let (years, months) = month > 2 ? (year + 400, month - 3) : (year + 399, month + 9)

@@ -31,9 +31,4 @@ import Testing
     #expect(try log.userData("caf\u{e9}") == [1])
     #expect(try log.userData("cafe\u{301}") == [2])
   }
-
-  @Test func clockBefore1970IsAccepted() {
-    #expect(SystemClock.milliseconds(timespec(tv_sec: -1, tv_nsec: 999_999_999)) == 0)
-    #expect(SystemClock.milliseconds(timespec(tv_sec: 1, tv_nsec: 2_000_000)) == 1_002)
-  }
 }

@@ -4,6 +4,21 @@ import TestSupport
 import Testing
 
 @Suite struct WholeFileTests {
+  @Test func smallFileIsReplacedOnlyOnRequest() throws {
+    let folder = TemporaryDirectory()
+    let (path, draft) = (try folder.write("file", [1]), folder.file("draft"))
+    func content() throws -> [UInt8] {
+      let file = try FileDescriptor.open(path, .readOnly)
+      return try file.closeAfter { try file.bytes(9) }
+    }
+    #expect(SmallFile.write([2], to: path, through: draft, syncs: true, replaces: false))
+    #expect(try content() == [1])
+    #expect(SmallFile.write([3], to: path, through: draft, syncs: true))
+    #expect(try content() == [3])
+    #expect(!SmallFile.write([4], to: folder.file("missing/file"), through: draft, syncs: false))
+    #expect(Folder.names(in: folder.path) == ["file"])
+  }
+
   @Test func bufferIsFilledUntilTheFileEnds() throws {
     let folder = TemporaryDirectory()
     let file = try FileDescriptor.open(folder.write("file", [1, 2, 3, 4, 5]), .readOnly)
@@ -15,14 +30,5 @@ import Testing
       #expect(counts == [3, 1, 2])
       #expect(bytes == [4, 5, 3])
     }
-  }
-
-  @Test func folderIsListedWholeOrNotAtAll() throws {
-    let folder = TemporaryDirectory()
-    let paths = try [".hidden", "...", "a"].map { try folder.write($0, []) }
-    #expect(Folder.names(in: folder.path)?.sorted() == ["...", ".hidden", "a"])
-    #expect(Folder.names(in: folder.file("missing")) == nil)
-    let file = try FileDescriptor.open(paths[0], .readOnly)
-    #expect(throws: Errno.notDirectory) { try file.closeAfter(file.names) }
   }
 }

@@ -23,27 +23,6 @@ extension FileDescriptor {
       filled = try fill(UnsafeMutableRawBufferPointer(buffer.extracting(..<count)), from: offset)
     }
   }
-
-  /// The names in an open folder, without `.` and `..`: all of them, or an error.
-  package func names() throws -> [[UInt8]] {
-    let copy = try duplicate()
-    guard let stream = fdopendir(copy.rawValue) else {
-      defer { try? copy.close() }
-      throw Errno(rawValue: errno)
-    }
-    defer { closedir(stream) }
-    rewinddir(stream)
-    var names: [[UInt8]] = []
-    while true {
-      // Only this number tells a failure from the end of the folder.
-      errno = 0
-      guard let entry = readdir(stream) else { break }
-      let name = withUnsafeBytes(of: entry.pointee.d_name) { Array($0.prefix { $0 != 0 }) }
-      if !name.elementsEqual(".".utf8), !name.elementsEqual("..".utf8) { names.append(name) }
-    }
-    guard errno == 0 else { throw Errno(rawValue: errno) }
-    return names
-  }
 }
 
 extension Error {

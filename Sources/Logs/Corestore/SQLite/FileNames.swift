@@ -1,3 +1,5 @@
+import Basics
+
 #if canImport(Glibc)
 internal import Glibc
 #endif
@@ -35,11 +37,11 @@ final class FileNames {
 
   /// The first name that no longer leads to the open file.
   func missing() -> String? {
-    let time = Self.now(CLOCK_MONOTONIC_COARSE)
+    let time = SystemClock.coarse.nanoseconds
     if let settled, time < nextLook, settled == FileStamp(descriptor: folder) { return nil }
     settled = nil
     isLogGone = false
-    let now = Self.now(CLOCK_REALTIME)
+    let now = SystemClock.wall.nanoseconds
     let stamp = FileStamp(descriptor: folder)
     for file in files {
       let found = FileStamp(file.path)
@@ -54,13 +56,6 @@ final class FileNames {
 
   /// The open database file.
   var database: FileStamp? { files.first?.stamp }
-
-  /// The current time in nanoseconds.
-  private static func now(_ clock: clockid_t) -> Int {
-    var time = timespec()
-    clock_gettime(clock, &time)
-    return time.tv_sec * 1_000_000_000 + time.tv_nsec
-  }
 
   /// Whether the database file was written since it was opened.
   var hasChangedDatabase: Bool { files.first.map { $0.stamp != FileStamp($0.path) } ?? true }

@@ -1,3 +1,5 @@
+import Basics
+
 #if canImport(Glibc)
 internal import Glibc
 #endif
@@ -101,10 +103,7 @@ extension SQLiteStorage {
 
   /// Waits until the names in a directory are on disk, if its file system supports that.
   static func sync(directory: String) throws(StoreError) {
-    let descriptor = Glibc.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard descriptor >= 0 else { return }
-    defer { Glibc.close(descriptor) }
-    guard fsync(descriptor) != 0, ![EINVAL, ENOTSUP, EROFS].contains(errno) else { return }
+    guard !Folder.sync(directory) else { return }
     throw .system(path: directory, operation: "sync", detail: String(cString: strerror(errno)))
   }
 

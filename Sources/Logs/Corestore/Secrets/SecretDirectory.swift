@@ -1,5 +1,4 @@
 public import ByteCoding
-import SystemPackage
 
 #if canImport(Glibc)
 internal import Glibc
@@ -64,19 +63,8 @@ public final class SecretDirectory: SecretStore {
     if isNew { StoreOwner.handOver(path) }
     let file = path + "/" + name
     if !replaces, access(file, F_OK) == 0 { return try SQLiteStorage.sync(directory: path) }
-    let temporary = "\(file).\(getpid()).\(UInt32.random(in: 0 ... .max))"
-    let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw failure("write", temporary, errno) }
-    defer { unlink(temporary) }
-    StoreOwner.handOver(temporary)
-    let written = FileDescriptor(rawValue: descriptor)
-    do {
-      try written.closeAfter {
-        try written.writeAll(bytes)
-        guard fsync(descriptor) == 0 else { throw Errno(rawValue: errno) }
-      }
-    } catch { throw failure("write", temporary, error.systemCode) }
-    guard (replaces ? rename(temporary, file) : link(temporary, file)) == 0 || errno == EEXIST else {
+    let draft = "\(file).\(getpid()).\(UInt32.random(in: 0 ... .max))"
+    guard SmallFile.write(bytes, to: file, through: draft, syncs: true, replaces: replaces) else {
       throw failure("write", file, errno)
     }
     try SQLiteStorage.sync(directory: path)

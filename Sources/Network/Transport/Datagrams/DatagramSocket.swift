@@ -1,3 +1,4 @@
+import Basics
 public import ByteCoding
 internal import Glibc
 internal import NIOCore
@@ -129,11 +130,7 @@ public final class DatagramSocket: @unchecked Sendable {
   }
 
   /// Milliseconds on a clock that never goes back, and continues while the machine sleeps.
-  public static var now: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_BOOTTIME, &time)
-    return UInt64(time.tv_sec) * 1000 + UInt64(time.tv_nsec) / 1_000_000
-  }
+  public static var now: UInt64 { SystemClock.boot.milliseconds }
 }
 
 extension DatagramSocket.Address {

@@ -1,6 +1,6 @@
+import Basics
 package import ByteCoding
 package import Database
-import Glibc
 import Hyperbee
 package import Hypercore
 
@@ -49,14 +49,7 @@ extension QueryIndex {
 
   /// The names of the form `START-END`. Other files in the folder are left alone.
   static func fileNames(in folder: String) -> [String] {
-    guard let directory = opendir(folder) else { return [] }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      names.append(
-        withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) })
-    }
-    return names.filter { name in
+    (Folder.names(in: folder) ?? []).filter { name in
       let parts = name.split(separator: "-")
       return parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
     }

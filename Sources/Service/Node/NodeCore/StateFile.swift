@@ -1,3 +1,4 @@
+import Basics
 import Corestore
 import Glibc
 
@@ -8,22 +9,10 @@ import Glibc
 package func replaceStateFile(_ path: String, with bytes: [UInt8]) -> Bool {
   let draft = path + ".new"
   unlink(draft)
-  guard case let file = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600), file >= 0 else { return false }
   var database = stat()
-  if let slash = path.lastIndex(of: "/"), stat(path[...slash] + SQLiteStorage.fileName, &database) == 0 {
-    fchmod(file, database.st_mode & 0o666 | 0o600)
-  }
-  // A short write sets no error number.
-  errno = ENOSPC
-  let isWritten = write(file, bytes, bytes.count) == bytes.count
-  guard close(file) == 0, isWritten else {
-    let code = errno
-    unlink(draft)
-    errno = code
-    return false
-  }
-  StoreOwner.handOver(draft)
-  return rename(draft, path) == 0
+  let isInStore = stat(Folder.parent(of: path) + "/" + SQLiteStorage.fileName, &database) == 0
+  let mode = isInStore ? database.st_mode & 0o666 | 0o600 : nil
+  return SmallFile.write(bytes, to: path, through: draft, mode: mode, syncs: false)
 }
 
 /// The beginning of a small file that another process may have written; nil unless it is a regular file.

@@ -8,6 +8,7 @@ import ModelCard
 import Models
 import Registry
 import RegistryNode
+import SchemaJSON
 import Synchronization
 import Upstream
 
@@ -46,24 +47,11 @@ final class Summaries: Sendable {
     return named
   }
 
-  /// Whether a value is a valid ISO 8601 time in UTC. One malformed time makes a client reject a whole list.
+  /// Whether a value is a valid ISO 8601 time in UTC, since 1970. One malformed time makes a client reject a whole list.
   private static func isTime(_ json: JSON?) -> Bool {
-    guard let text = json?.string, text.hasSuffix("Z"), text.utf8.count == 20 || text.utf8.count == 24 else {
-      return false
-    }
-    let numbers = text.split { !$0.isASCII || !$0.isNumber }.compactMap { Int($0) }
-    guard numbers.count >= 6 else { return false }
-    var parts = tm()
-    (parts.tm_year, parts.tm_mon, parts.tm_mday) = (
-      Int32(clamping: numbers[0] - 1900), Int32(clamping: numbers[1] - 1), Int32(clamping: numbers[2])
-    )
-    (parts.tm_hour, parts.tm_min, parts.tm_sec) = (
-      Int32(clamping: numbers[3]), Int32(clamping: numbers[4]), Int32(clamping: numbers[5])
-    )
-    let whole = timeText(
-      milliseconds: UInt64(clamping: min(timegm(&parts), 1 << 37)) * 1_000 + UInt64(numbers.dropFirst(6).first ?? 0)
-        % 1_000)
-    return whole == text || whole.prefix(19) + "Z" == text
+    guard let text = json?.string, let time = try? DateText.parse(text), time >= 0 else { return false }
+    let shape = String(decoding: text.utf8.map { 48...57 ~= $0 ? 48 : $0 }, as: UTF8.self)
+    return ["0000-00-00T00:00:00Z", "0000-00-00T00:00:00.000Z"].contains(shape)
   }
 
   func revision(_ name: String, _ id: VersionID) throws -> Revision {

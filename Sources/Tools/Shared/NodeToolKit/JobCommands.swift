@@ -41,7 +41,7 @@ struct JobCommands: ScheduledJobs {
       return ToolError.system("cannot write to \(folder)", code).message + (code == EROFS ? remedy : "")
     }
     // Otherwise the backups would go to the disk beneath a missing mount.
-    guard wasUsed, !System.names(in: folder + "/snapshots").contains(where: { $0.hasSuffix(".tar.zst") }) else {
+    guard wasUsed, Folder.names(in: folder + "/snapshots")?.contains(where: { $0.hasSuffix(".tar.zst") }) != true else {
       return nil
     }
     return "the earlier snapshots are missing from the backup folder \(folder), perhaps because its disk is not "

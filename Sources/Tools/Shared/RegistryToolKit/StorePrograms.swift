@@ -50,7 +50,7 @@ package final class StorePrograms: LinePrograms {
 
   package var list: ProgramList? {
     let names = Set(
-      System.names(in: folder).filter { $0.contains("@") }.map { name in
+      (Folder.names(in: folder) ?? []).filter { $0.contains("@") }.map { name in
         name.hasSuffix(Self.mendedEnding) ? String(name.dropLast(Self.mendedEnding.count)) : name
       })
     let found = names.compactMap { name in (try? file(named: name, known: listed[name])).map { (name, $0) } }

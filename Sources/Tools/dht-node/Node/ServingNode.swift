@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 import DHTRPC
 import Glibc
@@ -31,10 +32,8 @@ final class ServingNode: @unchecked Sendable {
     settings.dht.publicAddress = address
     settings.dht.isPersistent = true
     settings.dht.hasClientSocket = false
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME, &time)
     // A clock that was never set can show less than the time since the machine started.
-    settings.unixTimeAtStart = UInt64(exactly: time.tv_sec * 1000 - Int(now))
+    settings.unixTimeAtStart = UInt64(exactly: Int(SystemClock.milliseconds()) - Int(now))
     (self.socket, self.address, self.isReady) = (socket, address, isReady)
     choosesSource = socket.address.host.bits == 0 && LocalHosts.current.contains(address.host)
     node = HyperNode(settings, generator: SystemRandomNumberGenerator(), now: now)

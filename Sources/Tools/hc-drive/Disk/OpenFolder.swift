@@ -63,7 +63,9 @@ final class OpenFolder {
     try attempt("cannot read the folder \(place(folder))") {
       do {
         let open = try self.folder(folder.relative, followsLink: followsLink)
-        return try withExtendedLifetime(open) { try open.descriptor.names() }
+        defer { withExtendedLifetime(open) {} }
+        guard let names = Folder.names(inOpen: open.descriptor.rawValue) else { throw Errno(rawValue: errno) }
+        return names
       } catch Errno.noSuchFileOrDirectory where folder != .root { return nil }
     }
   }

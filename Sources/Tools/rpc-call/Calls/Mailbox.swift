@@ -1,3 +1,4 @@
+import Basics
 import DequeModule
 import Glibc
 import Transport
@@ -83,10 +84,4 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
 }
 
 /// Milliseconds of a clock that never goes back.
-func monotonicMilliseconds() -> UInt64 { monotonicMicroseconds() / 1000 }
-
-func monotonicMicroseconds() -> UInt64 {
-  var time = timespec()
-  clock_gettime(CLOCK_MONOTONIC, &time)
-  return UInt64(time.tv_sec) * 1_000_000 + UInt64(time.tv_nsec) / 1000
-}
+func monotonicMilliseconds() -> UInt64 { SystemClock.monotonic.milliseconds }

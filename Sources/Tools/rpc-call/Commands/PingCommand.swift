@@ -58,11 +58,11 @@ struct PingCommand {
     var transport = TransportSettings()
     transport.connectTimeoutMilliseconds = settings.timeoutMilliseconds
     transport.handshakeTimeoutMilliseconds = settings.timeoutMilliseconds
-    let begin = monotonicMicroseconds()
+    let begin = SystemClock.monotonic.microseconds
     do {
       let client = try await RPCClient.connect(
         on: loop, to: server.peer, keyPair: settings.identity, settings: transport, channel: settings.channel)
-      let connected = monotonicMicroseconds()
+      let connected = SystemClock.monotonic.microseconds
       if server.address == .dht { report.foundAddress = client.serverAddress }
       report.connectMicroseconds = connected - begin
       do throws(RPCError) {
@@ -78,7 +78,7 @@ struct PingCommand {
         default: break
         }
       }
-      report.roundTripMicroseconds = monotonicMicroseconds() - connected
+      report.roundTripMicroseconds = SystemClock.monotonic.microseconds - connected
       client.close()
     } catch {
       report.failure = "\(error)"

@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 import Corestore
 import Glibc
@@ -30,11 +31,7 @@ package final class StageNotes {
   private static let offset = 16
 
   /// Seconds since boot, by the monotonic clock, which all stages share.
-  static var uptime: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    return UInt64(time.tv_sec)
-  }
+  static var uptime: UInt64 { SystemClock.monotonic.milliseconds / 1_000 }
 
   /// Makes this process a stage of the node of a store.
   ///

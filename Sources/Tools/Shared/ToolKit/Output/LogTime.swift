@@ -14,11 +14,7 @@ public enum LogTime {
   /// The time and a space, or an empty text.
   static var prefix: String { isShown.load(ordering: .relaxed) ? now() + " " : "" }
 
-  public static func now() -> String {
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME, &time)
-    return timeText(milliseconds: UInt64(clamping: time.tv_sec * 1_000 + time.tv_nsec / 1_000_000))
-  }
+  public static func now() -> String { timeText(milliseconds: SystemClock.milliseconds()) }
 
   /// Whether standard error is the systemd journal: `JOURNAL_STREAM` holds the device and inode of its socket.
   private static var isJournal: Bool {

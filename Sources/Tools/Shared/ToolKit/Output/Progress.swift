@@ -7,7 +7,7 @@ public struct Progress: ~Copyable {
   private let total: UInt64?
   private let unit: Unit
   private let style: Style
-  private let began = System.monotonicMilliseconds
+  private let began = Int64(SystemClock.monotonic.milliseconds)
   private var done: UInt64 = 0
   private var nextDrawing: Int64
 
@@ -51,14 +51,14 @@ public struct Progress: ~Copyable {
   }
 
   deinit {
-    if style == .lines, done > 0 { Messages.note(text(at: System.monotonicMilliseconds)) }
+    if style == .lines, done > 0 { Messages.note(text(at: Int64(SystemClock.monotonic.milliseconds))) }
     Progress.erase()
   }
 
   public mutating func advance(by count: UInt64 = 1) {
     done += count
     guard style != .hidden else { return }
-    let now = System.monotonicMilliseconds
+    let now = Int64(SystemClock.monotonic.milliseconds)
     guard now >= nextDrawing else { return }
     guard style == .redrawn else {
       nextDrawing = now + 1000

@@ -15,7 +15,7 @@ enum AbandonedFiles {
   static func remove(for target: String) {
     let folder = FilePlace.folder(of: target)
     let start = (target.split(separator: "/").last.map(String.init) ?? target) + mark
-    for name in System.names(in: folder) {
+    for name in Folder.names(in: folder) ?? [] {
       guard name.hasPrefix(start), let process = Int32(name.dropFirst(start.count)) else { continue }
       let path = "\(folder)/\(name)"
       let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)

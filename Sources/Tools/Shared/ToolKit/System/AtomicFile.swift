@@ -85,12 +85,6 @@ public struct AtomicFile: ~Copyable {
     if rename(temporary, target) != 0 { throw .system("cannot create \(path)", errno) }
     isCommitted = true
     close(descriptor)
-    // The new name survives a power failure only after the folder is synced.
-    let directory = open(FilePlace.folder(of: target), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard directory >= 0 else { return }
-    defer { close(directory) }
-    // Some file systems cannot sync a folder.
-    guard fsync(directory) != 0, ![EINVAL, ENOTSUP, EROFS].contains(errno) else { return }
-    throw .system("cannot write \(path)", errno)
+    guard Folder.sync(FilePlace.folder(of: target)) else { throw .system("cannot write \(path)", errno) }
   }
 }

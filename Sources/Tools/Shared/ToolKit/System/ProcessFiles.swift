@@ -15,7 +15,8 @@ package struct ProcessFiles {
     var status = stat()
     guard stat(path, &status) == 0 else { return false }
     let file = FileIdentity(status)
-    if System.names(in: folder + "/fd").contains(where: { FileIdentity(path: "\(folder)/fd/\($0)") == file }) {
+    let descriptors = Folder.names(in: folder + "/fd") ?? []
+    if descriptors.contains(where: { FileIdentity(path: "\(folder)/fd/\($0)") == file }) {
       return true
     }
     // A line is `1: FLOCK ADVISORY WRITE PROCESS MAJOR:MINOR:INODE 0 EOF`. On btrfs, stat(2) names another device.
@@ -35,7 +36,7 @@ package struct ProcessFiles {
       return kill(process, 0) == 0
     }
     let hasFirstThreadEnded = line[nameEnd...].hasPrefix(") Z") || line[nameEnd...].hasPrefix(") X")
-    let threadCount = System.names(in: folder + "/task").count { !$0.hasPrefix(".") }
+    let threadCount = Folder.names(in: folder + "/task")?.count ?? 0
     return !hasFirstThreadEnded || threadCount > 1
   }
 

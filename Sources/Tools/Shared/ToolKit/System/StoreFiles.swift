@@ -60,6 +60,6 @@ enum StoreFiles {
   }
 
   private static func secretFiles(in folder: String) -> [String] {
-    System.names(in: "\(folder)/\(secrets)").filter(isSecret).map { "\(folder)/\(secrets)/\($0)" }
+    (Folder.names(in: "\(folder)/\(secrets)") ?? []).filter(isSecret).map { "\(folder)/\(secrets)/\($0)" }
   }
 }

@@ -34,18 +34,6 @@ package enum System {
     }
   }
 
-  /// The names in a folder, `.` and `..` included; empty when it cannot be read.
-  package static func names(in folder: String) -> [String] {
-    guard let stream = opendir(folder) else { return [] }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-      names.append(
-        withUnsafeBytes(of: entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) })
-    }
-    return names
-  }
-
   /// Writes all bytes: continues after interrupted and partial writes, and waits while the descriptor is full.
   ///
   /// - Returns: 0, or the error number.
@@ -87,12 +75,6 @@ package enum System {
     defer { free(own) }
     let candidate = FilePlace.folder(of: String(cString: own)) + "/" + name
     return access(candidate, X_OK) == 0 ? candidate : nil
-  }
-
-  static var monotonicMilliseconds: Int64 {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
   }
 }
 
