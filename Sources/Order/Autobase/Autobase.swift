@@ -200,8 +200,8 @@ public final class Autobase {
   package var signsAllValues = false
   /// The blocks of the system view in which ``lacksSignatureOfValue`` has last looked, and what it has found.
   var valueSearch: (core: Fixed32, range: Range<UInt64>, isFound: Bool)?
-  /// Makes each change of the indexers a ``Handover``. It says whether an indexer is known never to confirm one.
-  package var isExcusedFromHandovers: ((Fixed32) -> Bool)?
+  /// Whether each change of the indexers is a ``Handover``.
+  package var usesHandovers = false
   /// Whether the application has all that it needs for any value. Until then, a new indexer does not take its vote.
   package var canApplyAll: () -> Bool = { true }
   /// The owner's rule for appends to the local log; nil if the owner has none.

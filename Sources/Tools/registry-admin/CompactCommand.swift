@@ -179,12 +179,11 @@ extension CompactCommand: CompactionHost {
       Messages.hint("\(remedy); then compact again")
     case .hashesStay(let members):
       for member in members {
-        let name = KeyIdentifier.encode(member.key) + (member.name.map { " (\($0))" } ?? "")
-        let cause = member.software.map { "runs \($0)" } ?? "has sent no heartbeat"
         Messages.warning(
-          "the hashes are not deleted, because the member \(name) \(cause), and may need them to catch up")
+          "the hashes are not deleted, because the member \(KeyIdentifier.encode(member)) has "
+            + "sent no heartbeat, and may need them to catch up")
       }
-      Messages.hint("--drop-hashes takes effect once all members run hypertools 0.6.0 or later")
+      Messages.hint("--drop-hashes takes effect once every member has sent a heartbeat; JavaScript members send none")
     case .unsignedChanges:
       Messages.warning(
         "compaction may keep some overwritten values, because the changes that "

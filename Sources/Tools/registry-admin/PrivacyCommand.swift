@@ -60,8 +60,8 @@ struct PrivacyCommand: AuditedCommand {
     try output.flush()
     guard isPrivate, !open.isEmpty else { return }
     Messages.warning(
-      "the following members might still let anyone read the database, because earlier "
-        + "releases and other software ignore the privacy setting: "
+      "the following members might still let anyone read the database, because "
+        + "they may run JavaScript, which ignores the privacy setting: "
         + open.joined(separator: ", "))
   }
 

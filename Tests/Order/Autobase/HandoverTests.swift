@@ -3,7 +3,7 @@ import Testing
 
 @testable import Autobase
 
-/// What confirms a change of the indexers when they do not name the new core, as JavaScript and old releases may not.
+/// What confirms a change of the indexers when they do not name the new core, as JavaScript nodes may not.
 @Suite struct HandoverTests {
   /// Its view has the length of the others' view, so only a signature can tell them apart.
   private final class OddApplication: Application {
@@ -19,14 +19,14 @@ import Testing
   /// Five indexers take a value, remove the last of them, and fall silent in the new core.
   ///
   /// - Returns: a reader that has got all of that at once, from their logs.
-  private func reader(isSignedBefore: Bool, isOdd: Bool = false, excuses: Bool = false) throws -> Autobase {
+  private func reader(isSignedBefore: Bool, isOdd: Bool = false) throws -> Autobase {
     var cluster = try StoreCluster(6)
     let indexers = Array(0..<5)
     if isOdd { cluster.bases[5] = try Autobase(cluster.stores[5], OddApplication(), key: cluster.bases[0].key) }
     for i in 1..<5 { try cluster.bases[0].append(cluster.addition(of: i)) }
     try cluster.settle(indexers + [5])
     let (reader, old) = (cluster.bases[5], cluster.bases[0].systemKey)
-    reader.isExcusedFromHandovers = { _ in excuses }
+    reader.usesHandovers = true
     try cluster.bases[0].append(cluster.value("ab"))
     if isSignedBefore { try cluster.settle(indexers) }
     try cluster.bases[0].append(cluster.removal(of: 4))
@@ -50,9 +50,9 @@ import Testing
     #expect(try reader.view("view").signedLength == (isOdd ? 0 : 1))
   }
 
-  @Test(arguments: [false, true]) func silentIndexersConfirmOnlyIfTheyAreExcused(excuses: Bool) throws {
-    let reader = try reader(isSignedBefore: false, excuses: excuses)
-    #expect(try (Handover(reader) == nil) == excuses)
-    #expect(try reader.view("view").signedLength == (excuses ? 1 : 0))
+  @Test func silentIndexersConfirmNothing() throws {
+    let reader = try reader(isSignedBefore: false)
+    #expect(try Handover(reader) != nil)
+    #expect(try reader.view("view").signedLength == 0)
   }
 }

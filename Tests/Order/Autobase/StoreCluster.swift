@@ -21,7 +21,7 @@ struct StoreCluster {
   /// How many more blocks travel before the lines break; nil for any number.
   var blockBudget: Int?
 
-  /// Whether the nodes tell each other where they are. Those of other programs and of earlier releases do not.
+  /// Whether the nodes tell each other where they are. Those of other programs do not.
   var makesOffers = false
 
   var options = Autobase.Options()

@@ -28,7 +28,7 @@ import Testing
         let key = try #require(member.node.localKey)
         let card = try #require(cluster.members[asked].driver.card(of: key))
         #expect(card.writer == key && card.server == member.node.serverKeyPair?.publicKey)
-        #expect(card.operations == RegistryOperation.ids && card.knows(.deleteEntry(EntryName(""))))
+        #expect(card.operations == RegistryOperation.ids)
         #expect(try cluster.members[asked].node.card(of: key)?.name == card.name)
         #expect(presence(cluster, asked, of: member) == .up)
       }

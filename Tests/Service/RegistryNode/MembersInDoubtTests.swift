@@ -2,15 +2,15 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
-import JSON
-import NodeAdmin
 import Registry
 import RegistryNode
 import Testing
 
+@testable import NodeCore
+
 /// Operations at which the programs of other members might stop.
 @Suite struct MembersInDoubtTests {
-  private let deletion = RegistryOperation.deleteEntry(EntryName("a"))
+  private let deletion = DatabaseOperation.change(Change(.delete, .entries, RegistryView.key("a")))
 
   private func add(_ member: MemoryCluster.Member, in cluster: MemoryCluster) throws -> Fixed32 {
     let key = try #require(member.node.localKey)
@@ -33,11 +33,11 @@ import Testing
     #expect(try cluster.run { other.node.base.isIndexer })
     try cluster.run(3_000)
     let own = cluster.members[..<2]
-    let removal = RegistryOperation.removeWriter(WriterKey(silent))
+    let removal = DatabaseOperation.removeWriter(silent.bytes)
     for member in own {
-      #expect(keys(try member.driver.membersInDoubt(about: deletion)) == [silent])
-      #expect(keys(try member.driver.membersInDoubt(about: removal)) == [silent])
-      #expect(keys(try member.node.membersInDoubt(about: deletion)) == [silent], "as the store tells it")
+      #expect(keys(try member.driver.doubt(about: deletion)) == [silent])
+      #expect(keys(try member.driver.doubt(about: removal)) == [silent])
+      #expect(keys(try member.node.doubt(about: deletion)) == [silent], "as the store tells it")
       for operation: ModelOperation in [
         .putVersion(name: "m", version: []), .moveRefs(name: "m", []), .renameModel(name: "m", newName: "n"),
         .deleteVersion(name: "m", try #require(VersionID(Array(repeating: 0, count: 20)))), .noteCopies([]),
@@ -45,14 +45,14 @@ import Testing
         #expect(keys(try FeatureGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
       }
       #expect(keys(try FeatureGate(member.node).doubt(about: .extend(parent: Fixed32(), text: []))) == [silent])
-      for operation in [RegistryOperation.addWriter(WriterKey(silent)), .putEntry(Entry.plain)] {
-        #expect(try member.driver.membersInDoubt(about: operation) == nil)
+      for operation in [DatabaseOperation.addWriter(silent.bytes), .change(Change(.put, .entries, Entry.plain.value))] {
+        #expect(try member.driver.doubt(about: operation) == nil)
       }
     }
     try cluster.members[1].node.confirm(Confirmations([silent]))
-    #expect(try cluster.members[1].driver.membersInDoubt(about: deletion) == nil)
-    #expect(try cluster.run { try own[0].node.membersInDoubt(about: deletion) == nil })
-    #expect(try cluster.members[0].node.confirmations().knows(silent, removal))
+    #expect(try cluster.members[1].driver.doubt(about: deletion) == nil)
+    #expect(try cluster.run { try own[0].node.doubt(about: deletion) == nil })
+    #expect(try cluster.members[0].node.confirmations().knows(silent, DatabaseOperation.Common.resolve.rawValue))
   }
 
   /// Just after a start, no cards have arrived yet, but the store says which operations the nodes support.
@@ -60,17 +60,17 @@ import Testing
     let cluster = MemoryCluster(seed: 2)
     let store = try Corestore.inMemory(primaryKey: Fixed32([UInt8](repeating: 7, count: 32)))
     try cluster.add(store)
-    #expect(try cluster.members[0].driver.membersInDoubt(about: deletion) == nil, "alone")
+    #expect(try cluster.members[0].driver.doubt(about: deletion) == nil, "alone")
     try cluster.add()
     cluster.connectAll()
     try cluster.run(100)
     _ = try add(cluster.members[1], in: cluster)
     cluster.members[0].driver.committed(at: cluster.now)
-    #expect(try cluster.members[0].driver.membersInDoubt(about: deletion) == nil)
-    #expect(try cluster.members[0].node.membersInDoubt(about: deletion) == nil, "for other processes")
+    #expect(try cluster.members[0].driver.doubt(about: deletion) == nil)
+    #expect(try cluster.members[0].node.doubt(about: deletion) == nil, "for other processes")
     try cluster.run(3_000)
     try cluster.stop(0)
-    #expect(try RegistryNode(store).membersInDoubt(about: deletion) == nil)
+    #expect(try RegistryNode(store).doubt(about: deletion) == nil)
   }
 
   /// Commands and stages read cards from the store, and may do so long before the next round of heartbeats.
@@ -83,7 +83,7 @@ import Testing
     cluster.members[0].driver.committed(at: cluster.now)
     try cluster.run(500)
     func doubted() throws -> [[Fixed32]] {
-      try cluster.members[..<3].map { keys(try $0.node.membersInDoubt(about: deletion)) }
+      try cluster.members[..<3].map { keys(try $0.node.doubt(about: deletion)) }
     }
     #expect(try doubted().allSatisfy { $0.contains(key) })
     for other in isConnectedToAll ? 0...2 : 0...0 { cluster.connect(3, other) }
@@ -101,36 +101,11 @@ import Testing
     try cluster.add()
     let absent = try add(try cluster.add(), in: cluster)
     let founder = cluster.members[0].driver
-    #expect(keys(try founder.membersInDoubt(about: deletion)) == [absent])
-    let removal = RegistryOperation.removeWriter(WriterKey(absent))
-    #expect(try founder.membersInDoubt(about: removal) == nil)
+    #expect(keys(try founder.doubt(about: deletion)) == [absent])
+    let removal = DatabaseOperation.removeWriter(absent.bytes)
+    #expect(try founder.doubt(about: removal) == nil)
     try founder.node.base.append(removal.encoded())
-    #expect(try founder.membersInDoubt(about: deletion) == nil)
-  }
-
-  @Test func anExtendedRegistryGivesNoVoteToAnEarlierRelease() throws {
-    let node = try MemoryCluster(seed: 5).add().node
-    var joiner = LiveStatus.Node(key: Fixed32(), card: nil)
-    func isRefused() throws -> Bool {
-      try MemberCheck(node) { [joiner] _ in joiner }.refusalOfVote(for: Fixed32()) != nil
-    }
-    joiner.operations = RegistryOperation.ids.filter { $0 < DatabaseOperation.Common.extend.rawValue }
-    #expect(try !isRefused())
-    let description: JSON = [
-      "namespace": "registry",
-      "indexes": [["name": "both", "collection": "@registry/entry", "key": ["type", "owner"]]],
-    ]
-    let change = try SchemaChange(Description(description, name: ""), after: .registry)
-    try node.base.append(#require(change.operation).encoded())
-    #expect(try isRefused())
-    joiner.operations = RegistryOperation.ids
-    #expect(try !isRefused())
-
-    // The same holds for a release that would skip the end of a conflict.
-    joiner.operations = RegistryOperation.ids.filter { $0 != DatabaseOperation.Common.resolve.rawValue }
-    #expect(try !isRefused())
-    try node.base.append(DatabaseOperation.resolve(ConflictID(writes: [], names: []), message: []).encoded())
-    #expect(try isRefused())
+    #expect(try founder.doubt(about: deletion) == nil)
   }
 
   @Test func serviceRefusesOperationsInDoubt() throws {
@@ -141,7 +116,7 @@ import Testing
     let service = RegistryService(node, rights: RegistryRights(unnamedWriters: .all))
     let call = RegistryService.Call(caller: absent, method: "delete-entry", value: EntryName("a").encoded())
     #expect(try service.respond(to: [call])[0].get().isEmpty, "a program that uses the library decides itself")
-    service.membersInDoubt = { try node.membersInDoubt(about: $0) }
+    service.usesFeatureGate = true
     let put = RegistryService.Call(caller: absent, method: "put-entry", value: Entry.plain.encoded())
     let length = node.base.local?.length ?? 0
     let rename = RegistryService.Call(caller: absent, method: "rename-entry", value: Renaming("a", to: "b").encoded())
@@ -161,11 +136,12 @@ import Testing
 
   @Test func confirmationsCanBeDecoded() throws {
     let keys = (1...3).map { Fixed32([UInt8](repeating: $0, count: 32)) ?? Fixed32() }
-    let confirmations = Confirmations(keys, operationCount: 3)
+    let confirmations = Confirmations(keys)
     let bytes = confirmations.encoded()
     #expect(try Confirmations(decoding: bytes) == confirmations)
-    #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
-    #expect(!confirmations.knows(keys[0], deletion), "it came later")
+    let earlier = try Confirmations(decoding: [1] + keys[0].bytes + [3])
+    #expect(earlier.knows(keys[0], RegistryOperation.removeWriter(WriterKey(keys[0])).id))
+    #expect(!earlier.knows(keys[0], RegistryOperation.deleteEntry(EntryName("a")).id), "it came later")
     #expect(
       RegistryOperation.ids.max() == DatabaseOperation.Common.resolve.rawValue,
       "`confirm` asks about the newest operation")
@@ -177,4 +153,18 @@ import Testing
 
 extension Entry {
   fileprivate static let plain = Entry(name: "a", driveKey: Fixed32(), type: "text")
+}
+
+extension RegistryNode {
+  /// The gate's verdict by the stored heartbeats, as a command finds it.
+  fileprivate func doubt(about operation: DatabaseOperation) throws -> MembersInDoubt? {
+    try FeatureGate(self).doubt(about: operation)
+  }
+}
+
+extension NodeDriver {
+  /// The gate's verdict by the newest heartbeats, as a call finds it.
+  fileprivate func doubt(about operation: DatabaseOperation) throws -> MembersInDoubt? {
+    try FeatureGate(node) { self.card(of: $0) }.doubt(about: operation)
+  }
 }

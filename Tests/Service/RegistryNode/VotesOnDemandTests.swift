@@ -14,11 +14,8 @@ import Testing
   private var first: MemoryCluster.Member { cluster.members[0] }
 
   /// Makes a cluster of indexers, and lets it come to rest.
-  private func found(_ count: Int = 3, lastSoftware: String? = nil) throws {
-    for number in 1...count {
-      if number == count, let lastSoftware { cluster.software = lastSoftware }
-      try cluster.add()
-    }
+  private func found(_ count: Int = 3, isLastForeign: Bool = false) throws {
+    for number in 1...count { try cluster.add(cards: number < count || !isLastForeign) }
     cluster.connectAll()
     for member in cluster.members.dropFirst() {
       try first.node.base.append(RegistryOperation.addWriter(WriterKey(try #require(member.node.localKey))).encoded())
@@ -224,8 +221,8 @@ import Testing
     #expect(!first.node.base.hasOpenValues)
   }
 
-  @Test func theEntriesOfAnEarlierReleaseAreAnsweredAtOnce() throws {
-    try found(lastSoftware: "hypertools 0.5.0")
+  @Test func theEntriesOfAMemberWithoutHeartbeatsAreAnsweredAtOnce() throws {
+    try found(isLastForeign: true)
     let before = cluster.members.prefix(2).map { $0.node.base.local?.length ?? 0 }
     for number in 0..<10 {
       try put("entry \(number)", at: cluster.members[2])

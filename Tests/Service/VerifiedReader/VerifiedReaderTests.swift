@@ -79,7 +79,7 @@ import VerifiedReader
     #expect(try Hyperbee(excerpt).range(limit: 20).collect().count == 20)
     #expect(throws: LogError.self) { try Hyperbee(excerpt).range().collect() }
     #expect(try ask(status.viewKey, at: status.signedLength + 1).isEmpty && ask(base, at: 2).isEmpty)
-    // Earlier releases ignore the request.
+    // JavaScript nodes ignore the request.
     #expect(try StateReply(decoding: client.call("prove-state", Array("{}".utf8))).viewLength == status.viewLength)
     await node.stop()
   }

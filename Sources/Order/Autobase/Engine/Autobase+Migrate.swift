@@ -36,7 +36,7 @@ extension Autobase {
     }
     manifests.append((system.view, next))
     try flush(localEntries, next: next.key)
-    try move(manifests, isHandover: isExcusedFromHandovers != nil && system.view.manifest.quorum > 0)
+    try move(manifests, isHandover: usesHandovers && system.view.manifest.quorum > 0)
   }
 
   func move(_ manifests: [(view: View, manifest: Manifest)], isHandover: Bool = false) throws {

@@ -44,7 +44,6 @@ struct Handover {
     let namedCore = source.logged.digest?.value
     // The key of a core depends on its prologue, so a signer that names the new core has the same views.
     if namedCore == base.systemKey { return true }
-    if base.isExcusedFromHandovers?(source.key) == true { return true }
     // A JavaScript indexer names the new core only if it has not signed the whole prologue in the former core.
     guard namedCore == formerSystem.key else { return false }
     return try base.userViews.allSatisfy { try hasSignedPrologue(of: $0, source) }

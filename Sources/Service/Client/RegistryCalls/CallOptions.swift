@@ -10,7 +10,7 @@ package struct CallOptions: Sendable, Hashable {
   package static let replayedContext = "replayed"
 
   package var consistency: Consistency
-  /// The id of an idempotent write. If ``key`` is set too, this is the id by which release 0.2.0 knows the write.
+  /// The id of an idempotent write. If ``key`` is set too, the write is also looked up under this id.
   package var id: WriteID?
   package var key: WriteKey?
   /// Whether the caller understands an ``Expectation`` in place of a plain ticket.

@@ -4,7 +4,7 @@ package import JSON
 /// A ticket, with what the called node's own records say about its write. Without a majority, the node cannot know the outcome,
 /// but it can say what it expects.
 ///
-/// Earlier releases refuse a ticket with a further member. So a node sends this form only to a caller that asks for it, and the
+/// A ticket with a further member is refused when a caller sends it back. So a node sends this form only to a caller that asks for it, and the
 /// caller passes only the plain ticket on.
 package struct Expectation: Sendable {
   /// The member that marks a write which the node's own records refuse.

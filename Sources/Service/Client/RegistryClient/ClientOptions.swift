@@ -39,14 +39,7 @@ package struct ClientOptions: Sendable {
       return nil
     } catch {
       if error.cause?.context == CallOptions.replayedContext { onReplay() }
-      guard error.code == .unknownMethod else { throw error }
-      let unknown = CallOptions(leftIn: error.message)
-      if asksForExpectation, unknown.asksForExpectation {
-        return try await call(name, request(), waits: waits, isReplay: isReplay, send: send)
-      }
-      guard unknown.key != nil else { throw error }
-      options.key = nil
-      return try await send(options.method(name))
+      throw error
     }
   }
 

@@ -172,8 +172,8 @@ package final class NodeClient: @unchecked Sendable {
     _ = connections.wait(for: send(RegistryMethod.waitSigned, [], to: server, within: milliseconds).result)
   }
 
-  /// Limits the rate of a polling loop whose last request was sent at `start`. Current nodes hold a long poll until
-  /// something changes, but earlier releases answer at once.
+  /// Limits the rate of a polling loop whose last request was sent at `start`. A node holds a long poll until
+  /// something changes, but answers at once if it holds too many.
   package static func pause(since start: UInt64, milliseconds: UInt64 = 5) {
     usleep(1_000 * UInt32(milliseconds - min(milliseconds, TransportLoop.now - start)))
   }

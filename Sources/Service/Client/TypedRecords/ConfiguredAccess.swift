@@ -39,7 +39,7 @@ struct ConfiguredAccess: DatabaseAccess {
     do throws(RPCError) { return try await access.call(method, json: request) } catch {
       guard error.code == .unknownMethod, consistency == .settled else { throw error.orCancellation }
     }
-    // A node of an earlier release judges by its own state.
+    // A JavaScript server knows no consistency, and judges by its own state.
     return try await read(method, request, .local)
   }
 

@@ -30,7 +30,7 @@ package final class Definition: Sendable {
   package let hash: Fixed32
   /// 1 for the first definition of a database, and one more with each change. A registry begins with 0.
   package let version: Int
-  /// The text of every registry has the version 0, which is how earlier releases know one. It counts in `extension` instead.
+  /// The version 0 in a stored text marks a registry, so a registry's text counts its changes in `extension` instead.
   package let isRegistry: Bool
   /// The namespace.
   package let name: String
@@ -53,7 +53,7 @@ package final class Definition: Sendable {
   package var asParent: Fixed32 { isBuiltIn ? Fixed32() : hash }
 
   static let keyNamespace = "keys"
-  /// Format 2 has nullable fields, keys of more types, replies or dropped indexes. Earlier releases wait at such a definition.
+  /// Format 2 has nullable fields, keys of more types, replies or dropped indexes. A JavaScript member needs newer files for it.
   private static let formats: [JSON] = [1, 2]
   /// The largest text, in bytes.
   private static let maximumSize = 1 << 20
@@ -159,7 +159,7 @@ package final class Definition: Sendable {
     return JSON.object(object).utf8()
   }
 
-  /// Whether members of earlier releases can use a definition.
+  /// Whether JavaScript members that lack the operation `extend` can use a definition.
   package static func isOfFirstFormat(_ text: [UInt8]) -> Bool { (try? JSON(parsing: text))?["format"] != 2 }
 
   /// Whether members do the same with both. The descriptions may differ in their form.

@@ -2,7 +2,7 @@ import ByteCoding
 import Hyperschema
 package import JSON
 
-/// The members of a patch that are no fields. The name of a field cannot have a dot, so nodes of earlier releases refuse them.
+/// The members of a patch that are no fields. The name of a field cannot have a dot, so the two never clash.
 package enum PatchSection: String, CaseIterable, Sendable {
   /// Conditions by the names of their fields, which may have any type.
   case conditions = ".if"

@@ -14,7 +14,7 @@ package struct WriteID: Sendable, Hashable {
 
   package init(series: [UInt8], number: UInt64) { (self.series, self.number) = (series, number) }
 
-  /// The id of the first write under a key, by the bytes of its request. Release 0.2.0 knows no ``WriteKey``, and notes this.
+  /// The id of the first write under a key, by the bytes of its request. Stores from before 0.3.0 have only this id.
   package init(key: [UInt8], method: String, request: [UInt8]) {
     self.init(series: Self.hash(key, Array(method.utf8), request), number: 0)
   }

@@ -165,7 +165,7 @@ final class Run: Sendable {
           abbreviationCount: Int(try reader.uint()), textCount: Int(try reader.uint()), count: Int(try reader.uint()),
           trigrams: Trigrams(bits: try reader.buffer()), hash: try reader.fixed32()))
     }
-    // Earlier releases write no checksums, and ignore them.
+    // A run that an earlier release has stored may have no checksums.
     var sums: [Checksums] = []
     while let whole = try? ChunkChecksum(from: &reader) {
       sums.append((whole, try ChunkChecksum(from: &reader), try ChunkChecksum(from: &reader)))

@@ -467,7 +467,7 @@ package final class ReplicaManager {
         return (.failure(failure), FailureCode(failure.code) == .notYet)
       }
     }
-    // Clients of earlier releases send no timeout, and are answered at once.
+    // A request without a timeout is answered at once.
     let ((answer, isOpen), timeout) = (look(), (try? reader.uint()) ?? 0)
     guard isOpen,
       longPolls.add(for: timeout, at: now, reader: method == .lendBlocks ? caller : nil, look: look, reply: later)

@@ -24,7 +24,7 @@ package struct CompactionRun {
     case unerased(collection: String)
     case conflicts(count: Int)
     /// The hashes stay, although they were to go, because these members may need them to catch up.
-    case hashesStay(for: [HashRemoval.DependentMember])
+    case hashesStay(for: [Fixed32])
   }
 
   package enum Failure: Error {

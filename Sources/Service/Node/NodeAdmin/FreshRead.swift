@@ -12,10 +12,7 @@ package enum FreshRead {
     case nodeStopped = "no node runs on this store"
     case nodeSilent = "the running node does not answer"
     case noMajority = "a majority of the indexers has not confirmed that the node is up to date"
-    case unsupported = """
-      JavaScript nodes, and nodes that run an earlier release of \
-      hypertools, cannot confirm that this node is up to date
-      """
+    case unsupported = "JavaScript nodes cannot confirm that this node is up to date"
   }
 
   /// - Parameters:

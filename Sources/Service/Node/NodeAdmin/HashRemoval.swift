@@ -7,25 +7,15 @@ package import RegistryNode
 /// Deletes the hashes of the history that a node has given up (docs/internals/adr/0045). It goes by the cuts that are stored,
 /// so it also takes the hashes that earlier compactions have left.
 package struct HashRemoval {
-  /// A member that could not catch up without the hashes, if it slept past the cut.
-  package struct DependentMember {
-    package let key: Fixed32
-    package let name: String?
-    /// Nil if the member sends no heartbeats, as a JavaScript node.
-    package let software: String?
-  }
-
   private let node: RegistryNode
 
   package init(_ node: RegistryNode) { self.node = node }
 
-  /// The members for whose sake the hashes must stay.
-  package func dependentMembers() throws -> [DependentMember] {
-    try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.compactMap { key, _ in
-      let card = try node.card(of: key)
-      guard NodeRelease(software: card?.software)?.returnsWithoutHashes != true else { return nil }
-      return DependentMember(key: key, name: card?.name.description, software: card?.software)
-    }
+  /// The members for whose sake the hashes must stay: those that send no heartbeats. A JavaScript node that has slept past
+  /// the cut could not catch up without the hashes.
+  package func dependentMembers() throws -> [Fixed32] {
+    let others = try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.map(\.key)
+    return try others.filter { try node.card(of: $0) == nil }
   }
 
   /// - Returns: how many hashes it deleted.

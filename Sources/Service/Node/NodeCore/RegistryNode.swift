@@ -90,11 +90,7 @@ public final class RegistryNode {
     func open() throws -> Autobase {
       let base = try Autobase(logs, applying, key: bootstrap)
       base.gate = gate
-      // Releases before the versions of models do not name a new core by themselves, and run no programs.
-      base.isExcusedFromHandovers = { [key = base.key] in
-        (try? card(of: $0, in: store, registry: key))?.operations.contains(ModelOperation.Kind.noteCopies.rawValue)
-          == false
-      }
+      base.usesHandovers = true
       guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
       if let founding, !founding.isRegistry {
         try founding.requireCallable(after: nil)

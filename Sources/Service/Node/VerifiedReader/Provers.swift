@@ -25,7 +25,7 @@ final class Provers {
     if !lines.contains(where: { $0 === line }) { lines.append(line) }
   }
 
-  /// Asks the nodes in order until one answers. A node that fails is dropped: it runs an earlier release, lags or is
+  /// Asks the nodes in order until one answers. A node that fails is dropped: it runs JavaScript, lags or is
   /// gone.
   func ask(_ request: ProvenReadRequest) -> Excerpt? {
     while let line = connections.perform({ [self] in lines.first }) {

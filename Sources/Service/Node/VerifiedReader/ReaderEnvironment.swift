@@ -26,7 +26,7 @@ package enum ReadEvent {
   case logsOfIndexersMissing
   /// Some nodes sign a different history from the one that is read. `other` is the key of their system core.
   case twoClusters(other: Fixed32)
-  /// The reader will call nodes that cannot prove their membership, since they run another program or release. The
+  /// The reader will call nodes that cannot prove their membership, since they run another program. The
   /// address is that of the first.
   case unproven(PeerAddress)
   case connected(PeerAddress)

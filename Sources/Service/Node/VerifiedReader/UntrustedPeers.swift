@@ -15,7 +15,7 @@ import Transport
 final class UntrustedPeers {
   struct Answer: Sendable {
     let server: PeerAddress
-    /// Nil from a node of another program, or of an earlier release.
+    /// Nil from a node of another program.
     let reply: StateReply?
   }
 

@@ -9,14 +9,13 @@ import Transport
 extension RegistryAccess {
   /// For how many milliseconds, at least, no branch or tag has left each version.
   ///
-  /// - Returns: nil if no node runs, or one of an earlier release.
+  /// - Returns: nil if no node runs.
   package func ages(of ids: [VersionID], at length: UInt64) throws -> [UInt64]? {
     if case .store(let member, _) = place, !member.isRunning { return nil }
     let end = try TransportLoop.now + client().timeoutMilliseconds
     while true {
       let start = TransportLoop.now
       do { return try ages(ids.map(\.bytes), length) } catch let refusal as NodeClient.Refusal {
-        if refusal.code == .unknownMethod { return nil }
         guard refusal.allowsRetry(until: end) else { throw refusal }
       }
       NodeClient.pause(since: start)

@@ -59,7 +59,7 @@ package struct RegistryAccess {
     while true {
       let start = TransportLoop.now
       do { return try client.freshStatus() } catch let refusal as NodeClient.Refusal {
-        // Among JavaScript nodes and earlier releases, the node's own state must do.
+        // Among JavaScript nodes, the node's own state must do.
         guard refusal.code?.kind == .temporary else { return nil }
         guard refusal.allowsRetry(until: end) else {
           throw refusal.code == .noMajority ? ModelFailure.unconfirmed(waits: waits()) : refusal

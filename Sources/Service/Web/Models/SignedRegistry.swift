@@ -188,7 +188,7 @@ package struct SignedRegistry {
       guard let commit = VersionID(text: revision), try notes.standing(name, commit) == nil else { return nil }
       return try notes.ref(name, Mirror.branch(of: commit))?.id
     }
-    // An earlier release has made proofs without the blocks that this reads.
+    // A proof that an earlier release has saved may lack the blocks that this reads.
     let id = found.isTag ? (try? notes.fullest(name, found.id)) ?? found.id : found.id
     return try revision.utf8.count >= 12 && revision.allSatisfy(\.isNumber)
       && !ids(of: name, beginning: revision).isEmpty ? nil : id

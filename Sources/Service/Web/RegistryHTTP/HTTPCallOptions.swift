@@ -26,7 +26,7 @@ struct HTTPCallOptions: Sendable {
       return
     }
     guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
-    // Release 0.2.0 knows the write only by this id.
+    // A store from before 0.3.0 has the write only under this id.
     let conditions = ["If-Match", "If-None-Match"].compactMap { name in request.fields[name].map { "\n\(name): \($0)" }
     }
     let id = WriteID(

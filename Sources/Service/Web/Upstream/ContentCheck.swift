@@ -6,8 +6,8 @@ import HypercoreCrypto
 
 /// Compares the bytes of a small file with the id that git has given them. Those of others have a SHA-256.
 ///
-/// Git's id is a SHA-1 or a SHA-256. Its length does not tell which, since an earlier release that writes a commit's
-/// list again leaves only 40 digits of each id.
+/// Git's id is a SHA-1 or a SHA-256. Its length does not tell which, since a list that 0.5.0 has stored
+/// has only 40 digits of each id.
 package struct ContentCheck {
   private let file: FileList.File
   private var sha1 = SHA1_CTX()

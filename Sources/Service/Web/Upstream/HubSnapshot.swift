@@ -126,7 +126,7 @@ package struct HubSnapshot: Sendable {
 
   // MARK: In the registry
 
-  /// Earlier releases read only ids of 40 digits, so a stored item has the other digits of a long id in this field.
+  /// A stored item has 40 digits in its id, and the other digits of a long id in this field.
   private static let idRestField = "oidRest"
 
   private static func storedItem(of file: FileList.File) -> JSON {

@@ -28,13 +28,13 @@ extension NodeClient.Refusal: ToolErrorConvertible {
     case .unknownMethod where method.contains("/"):
       ToolError(
         .incompatible, "\(place) does not support fresh reads",
-        hint: "JavaScript nodes and earlier releases of hypertools lack this feature")
+        hint: "JavaScript nodes lack this feature")
     case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
     case .unknownMethod:
       ToolError(
         .incompatible, "\(place) does not support the method \(method)",
         hint:
-          "model versions require a node of release 0.2.0 or later; connect to "
+          "JavaScript nodes have no model versions; choose a hypertools node, and connect to "
           + "the address at which that node listens for peers")
     case .noDrives:
       ToolError(

@@ -50,7 +50,7 @@ package struct ToolEnvironment: ReaderEnvironment {
       )
     case .unproven(let node):
       Messages.warning(
-        "cannot verify that these nodes belong to the registry, because they do not run this release of hypertools")
+        "cannot verify that these nodes belong to the registry, because they do not run hypertools")
       Messages.hint("to trust one of these nodes, give its address with its key: \(node)")
     case .connected(let peer): note("connected to \(peer)")
     case .opened(let length): note("the view has \(counted(length, "block"))")

@@ -9,20 +9,15 @@ import ToolKit
 enum RepairReport {
   /// How many conflicts are named for each reason. A large merge would otherwise bury the other reasons.
   private static let namedCount = 20
-  private static let doubt =
-    "a later write suggests that this conflict was already repaired with hypertools "
-    + "0.5.0; if so, dismiss the conflict instead of sending the repair"
 
   static func write(_ repairs: inout RepairRequests, to output: Output) throws {
     var left = Remarks()
     var partial = Remarks()
-    var inDoubt = Remarks()
     while let (conflict, advice) = try repairs.next() {
       switch advice {
       case .left(let reason): try left.add(conflict, QuotedCommand.aimingAll(in: reason.text, at: .here))
-      case .request(let request, let spared, let isInDoubt):
+      case .request(let request, let spared):
         try output.line(request)
-        if isInDoubt { try inDoubt.add(conflict, doubt) }
         guard !spared.isEmpty else { continue }
         try partial.add(
           conflict, "it leaves out \(DisplayText.code(spared.joined(separator: ", "))), which later writes have changed"
@@ -30,7 +25,6 @@ enum RepairReport {
       }
     }
     try output.flush()
-    inDoubt.warn(that: "check this repair before you send it")
     partial.warn(that: "the printed request repairs only a part of the lost write")
     left.warn(that: "needs a manual repair")
     guard !left.reasons.isEmpty else { return }

@@ -76,8 +76,8 @@ struct PruneCommand: ParsableCommand {
   ) throws -> [VersionID] {
     guard let ages = try access.ages(of: ids, at: signed.length) else {
       let text =
-        "no version is deleted: --older-than must ask a running node (release 0.4.0 or later) "
-        + "when each version was last on a branch, and no such node answered"
+        "no version is deleted: --older-than must ask a running node "
+        + "when each version was last on a branch, and no node is running"
       guard dryRun else { throw ToolError(.temporary, text) }
       Messages.warning(text)
       return []

@@ -16,7 +16,7 @@ extension HealthSummary {
       return span.map { "\(who) has been silent for \($0)" } ?? "\(who) \(be) silent"
     case .cannotVote: return "\(who) cannot vote"
     case .indirect: return "\(who) \(be) reached only indirectly"
-    case .openMember: return "\(who) ignore\(ending) the privacy setting"
+    case .oldRelease: return "\(who) must be upgraded"
     case .oddMember: return "\(who) compute\(ending) a different view"
     case .missingProgram: return "\(who) lack\(ending) a program"
     case .absentMember: return "\(who) \(isPlural ? "have" : "has") never run"

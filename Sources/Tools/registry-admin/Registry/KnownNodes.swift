@@ -8,9 +8,6 @@ import ToolKit
 /// The names of a registry's nodes, and which of them are up according to the running node. Without a running node,
 /// the names come from the store, and it is unknown which nodes are up.
 struct KnownNodes {
-  /// Any disk that a node can work on has room for the copy of a smaller database.
-  private static let largeStoreByteCount: UInt64 = 8 << 20
-
   let isMeasured: Bool
   private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
@@ -98,7 +95,7 @@ struct KnownNodes {
     guard var live, presence(key) == .up else { return }
     // `MemberCheck` has read the replicas in the view, or has warned that it cannot.
     live.lastReplicas = live.lastReplicas ?? [:]
-    for objection in StopCheck(live, at: localKey, indexerSets: indexerSets)?.objections(to: key) ?? [] {
+    for objection in StopCheck(live, at: localKey, indexerSets: indexerSets).objections(to: key) {
       Messages.warning(
         "do not stop the node \(beside(options.text(key))) yet, because the cluster still needs it: \(objection)")
     }
@@ -108,18 +105,9 @@ struct KnownNodes {
   ///
   /// - Parameter leaving: a member that need not follow.
   func roomWarnings(at node: RegistryNode, except leaving: Fixed32?, _ options: OutputOptions) throws -> [String] {
-    let check = check(at: node)
-    var warnings = try check.membersWithoutRoom().filter { $0 != leaving }.map {
+    try check(at: node).membersWithoutRoom().filter { $0 != leaving }.map {
       "\(beside(options.text($0))) has a full disk, and will apply the change only when it has free space again"
     }
-    guard let size = node.directory.map({ Room.taken(by: $0 + "/store.db") }), size >= Self.largeStoreByteCount else {
-      return warnings
-    }
-    warnings += try check.membersThatCopyViews().filter { $0 != leaving }.map {
-      "\(beside(options.text($0))) needs up to \(sizeText(2 * size)) of free disk space, or it will stop "
-        + "signing: it runs an earlier release, which copies the database when the indexers change"
-    }
-    return warnings
   }
 
   func error(_ refusal: MemberRefusal, _ options: OutputOptions) -> ToolError {

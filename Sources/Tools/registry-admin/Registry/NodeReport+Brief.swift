@@ -48,7 +48,7 @@ extension NodeReport {
   /// The objections to stopping a member, with shorter words for the one about signing.
   private func briefObjections(to key: Fixed32) -> [String]? {
     guard let all = status.stopObjections(to: key), let live = status.live else { return nil }
-    let apartFromSigning = StopCheck(live, at: keys.local, indexerSets: [])?.objections(to: key) ?? []
+    let apartFromSigning = StopCheck(live, at: keys.local, indexerSets: []).objections(to: key)
     let areIndexersChanging = Set(base.indexers) != Set(base.info.indexers.map(\.key))
     guard all != apartFromSigning, !areIndexersChanging else { return all }
     let signing =

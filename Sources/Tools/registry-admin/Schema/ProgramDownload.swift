@@ -61,7 +61,7 @@ struct ProgramDownload {
       case .found: "\(peer.name) sent a different or incomplete file"
       case .absent, .mended: "\(peer.name) has no executable with that name and hash"
       case .notAllowed: "\(peer.name) gives programs only to members, and to keys that have a permission"
-      case nil: "\(peer.name) is not connected, does not answer, or runs an earlier release"
+      case nil: "\(peer.name) is not connected, does not answer, or runs JavaScript"
       }
     }
     throw ToolError(
@@ -91,7 +91,7 @@ struct ProgramDownload {
       guard let reply = try? client.call(NodeMethod.relayProgram.rawValue, peer.server.bytes + request.encoded()) else {
         throw ToolError(
           .temporary, "cannot fetch \(request.name): the node of this store did not forward the request to its peers",
-          hint: "restart the node if it runs an earlier release")
+          hint: "\(here: "registry-admin status") shows what is wrong with the node")
       }
       if let first = reply.first { return (ProgramRequest.Answer(rawValue: first), reply.dropFirst()) }
       if TransportLoop.now > start + ProgramRequest.probe.milliseconds / 2 {

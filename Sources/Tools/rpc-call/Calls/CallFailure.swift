@@ -74,10 +74,7 @@ extension CallFailure {
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
     if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
-      hints = [
-        "--consistency and --once do not work with JavaScript nodes, with nodes of "
-          + "earlier releases, or with methods of `rpc-serve --exec`"
-      ]
+      hints = ["--consistency and --once do not work with JavaScript nodes, or with methods of `rpc-serve --exec`"]
     }
     if FailureCode(code) == .noMajority { hints = [settings.statusHint("which nodes are down")] }
     // A node that is not a member gives no reason. All other refusals with this code name theirs.

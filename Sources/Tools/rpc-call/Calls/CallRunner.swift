@@ -90,7 +90,7 @@ final class CallRunner {
 
   /// Makes a fresh read.
   ///
-  /// - Returns: nil where too few indexers can confirm that, as among JavaScript nodes and earlier releases.
+  /// - Returns: nil where too few indexers can confirm that, as among JavaScript nodes.
   func askFresh(_ method: NodeMethod) throws -> [UInt8]? {
     let result = try call(CallKind(fresh: method), CallRequest(body: []), isQuestion: true).result
     if case .failure(let error) = result, case let failure = CallFailure(error), failure.status == .temporary {
@@ -201,7 +201,7 @@ final class CallRunner {
   private var sender: CallSender {
     CallSender(
       method: kind.method, consistency: options.consistency, attemptMilliseconds: settings.attemptMilliseconds,
-      asksForStatus: options.asksForSignatures, sendsKey: options.sendsKey,
+      asksForStatus: options.asksForSignatures,
       asksForExpectation: options.asksForExpectation, load: options.load?.name,
       questionMilliseconds: resendsStored ? settings.attemptMilliseconds : nil, mailbox: mailbox, loop: loop)
   }

@@ -8,7 +8,6 @@ struct CallSender: Sendable {
   let consistency: Consistency
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
-  let sendsKey: Bool
   let asksForExpectation: Bool
   let load: LoadName?
   /// The timeout for requests about signatures; nil if failing over would not help.
@@ -26,7 +25,7 @@ struct CallSender: Sendable {
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
         var options = CallOptions(
-          consistency, id: batch.options[index].id, key: sendsKey ? batch.options[index].key : nil)
+          consistency, id: batch.options[index].id, key: batch.options[index].key)
         options.asksForExpectation = asksForExpectation
         let name = options.method(method)
         client.call(load?.method(name) ?? name, body, timeoutMilliseconds: limit) {

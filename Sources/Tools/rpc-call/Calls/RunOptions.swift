@@ -3,13 +3,11 @@ import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
 
-/// The call options of one run, and their fallback for servers of earlier releases.
+/// The call options of one run, and their fallback for JavaScript servers and the methods of `rpc-serve --exec`.
 struct RunOptions {
   private(set) var consistency = Consistency.local
   /// Whether the caller itself asks for the signatures of what a server has answered.
   private(set) var asksForSignatures = false
-  /// Whether the user has chosen the key, and the servers are not known to be too old for that.
-  private(set) var sendsKey = false
   /// Whether a node without a majority is to say what it expects of a write.
   private(set) var asksForExpectation = false
   /// The load whose name the calls carry; nil once a server has not understood it.
@@ -30,7 +28,6 @@ struct RunOptions {
     self.load = load
     (consistency, once, self.kind) = (settings.consistency(of: kind), settings.once, kind)
     asksForSignatures = settings.waitsUntilSigned && !(kind.effect == .reads && consistency == .settled)
-    sendsKey = once?.key != nil
     asksForExpectation = once != nil && !settings.waitsUntilSigned && kind.isAboutRecords
   }
 
@@ -57,17 +54,13 @@ struct RunOptions {
   /// To be called when requests may reach a server.
   func sending() { if hasUnrepeatable { once?.isAtStake = true } }
 
-  /// Drops an option that a server of an earlier release has refused. That server has not run the call.
+  /// Drops an option that a server does not know. That server has not run the call.
   ///
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
-    guard mayBeCausedByOptions(error), !isOutdated(error, on: connection) else { return false }
+    guard error.code == .unknownMethod, !isOutdated(error, on: connection) else { return false }
     if load != nil, LoadName(leftIn: error.message) != nil {
       load.take()?.noteUnknownName()
-    } else if asksForExpectation, CallOptions(leftIn: error.message).asksForExpectation {
-      asksForExpectation = false
-    } else if sendsKey, CallOptions(leftIn: error.message).key != nil {
-      sendsKey = false
     } else if consistency == .settled {
       (consistency, asksForSignatures) = (.local, true)
     } else {
@@ -79,11 +72,6 @@ struct RunOptions {
 
   /// Whether an error refuses options that have since been dropped.
   func isOutdated(_ error: RPCError, on connection: Int) -> Bool {
-    mayBeCausedByOptions(error) && outdatedConnection.map { connection <= $0 } == true
-  }
-
-  /// Whether the options may have caused an error. Release 0.2.0 knows them, but refuses them for membership changes.
-  private func mayBeCausedByOptions(_ error: RPCError) -> Bool {
-    error.code == .unknownMethod || kind.changesMembers && FailureCode(error.cause?.code) == .badRequest
+    error.code == .unknownMethod && outdatedConnection.map { connection <= $0 } == true
   }
 }

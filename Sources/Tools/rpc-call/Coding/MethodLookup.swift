@@ -209,7 +209,7 @@ final class MethodLookup {
     guard definition != nil else {
       return ToolError(
         .incompatible, "\(settings.method): the server supports neither conditions nor atomic writes; nothing was sent",
-        hint: "JavaScript nodes and nodes of earlier releases do not support conditions or atomic writes")
+        hint: "JavaScript nodes do not support conditions or atomic writes")
     }
     return isMissing ? missing(.usage) : form.misuse(settings.method)
   }

@@ -47,7 +47,7 @@ struct ListCall {
       if try lookup.adoptEntryQuery() || lookup.reconsider(fitsNothing: true) { return try run(argument) }
       throw ToolError(
         .usage, "--where and the other query options work only with a method whose name has the form list-COLLECTION",
-        hint: "in a registry, use the method list-entries, at a node of release 0.3.0 or later")
+        hint: "in a registry, use the method list-entries; JavaScript nodes do not take these options")
     }
     var (request, query): (JSONObject, Query)
     do {

@@ -9,13 +9,6 @@ import Testing
 
 /// Members that may run another program, which would stop at an operation that it does not know.
 @Suite struct ForeignMemberTests {
-  private let deletion = #"{"name":"a"}"#
-
-  private func delete(_ server: Server) throws -> Command.Result {
-    let name = "\(KeyIdentifier.encode(server.key))@\(server.addresses[0])"
-    return try rpcCall(["--server", name, "delete-entry", deletion])
-  }
-
   /// Commands that change the store next to a running node refuse, too, and explain this before they change anything.
   @Test func memberChangesNeedConfirmation() throws {
     let cluster = try RegistryCluster(3)
@@ -40,22 +33,5 @@ import Testing
       "registry-admin", ["remove-writer", cluster[2].name], environment: ["HYPERTOOLS_TIME_SCALE": "0.1"])
     #expect(removed.status == 0, "\(removed.messages)")
     try server.stop()
-  }
-
-  /// Nodes without cards are asked for their version over RPC, so that a registry can be upgraded node by node.
-  @Test func olderNodesAreAsked() throws {
-    let store = try Store.withRegistry()
-    #expect(try store.admin("add-writer", strangerKey).status == 0)
-    let older = Store()
-    let status = Status(
-      baseKey: Fixed32(), localKey: try KeyIdentifier.decode(strangerKey), viewKey: Fixed32(), viewLength: 0,
-      signedLength: 0, writable: true, isIndexer: true, writers: nil, peers: 0, software: "hypertools 0")
-    let answer = older.folder.file("answer")
-    _ = try Command("/bin/sh", ["-c", "cat >\"$0\"", answer], input: status.encoded()).run()
-    let peer = try Server(older, ["--key-file", older.folder.file("key"), "--exec", "status=cat \(answer)"])
-    let server = try Server(store, ["--peer", "\(KeyIdentifier.encode(peer.key))@\(peer.addresses[0])"])
-    try eventually("the node knows the version of the other") { try delete(server).status == 0 }
-    try server.stop()
-    try peer.stop()
   }
 }

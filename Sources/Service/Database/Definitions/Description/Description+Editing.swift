@@ -47,8 +47,8 @@ extension Description {
 
   /// A description, or a stage of one, whose fields have just these spellings: a list of `{type, field, spelling}`.
   ///
-  /// A definition keeps the two apart, since nodes of earlier releases read its description when they start, and refuse
-  /// unknown members.
+  /// A definition keeps the two apart, as all stored definitions do: the text of a definition is hashed, and so must
+  /// not change its form.
   static func setting(_ spellings: [JSON], in json: JSON, namespace: String) -> JSON {
     func changing(_ list: String, of json: JSON, _ change: (JSON) -> JSON) -> JSON {
       guard var object = json.object, let items = object[list]?.array else { return json }

@@ -3,7 +3,7 @@ import ByteCoding
 /// The id of a commit or a file as a hub shows it to clients: 40 hex digits, or 64 in a repository that uses SHA-256.
 package struct GitID: Sendable, Hashable, CustomStringConvertible {
   package let bytes: [UInt8]
-  /// The first 40 digits. The registry knows a mirrored commit by them, so that earlier releases know it, too.
+  /// The first 40 digits. The view stores a mirrored commit under them, since the ids of versions have that length.
   package let key: VersionID
 
   package init(_ id: VersionID) {

@@ -66,14 +66,12 @@ extension ConflictIndex {
       among: Array(index.open.values) + index.marks.values.flatMap(\.self), finder,
       untrackedLength: index.untrackedLength)
     var (requests, left, spared) = ([JSON](), [JSON](), [JSON]())
-    var inDoubt: [JSON] = []
     var size = 0
     while requests.count < limit, size < Self.maximumListSize, let (conflict, advice) = try repairs.next() {
       let id = JSON.string("\(conflict.mark.id)")
       switch advice {
-      case .request(let request, let fields, let isInDoubt):
+      case .request(let request, let fields):
         requests.append(request)
-        if isInDoubt { inDoubt.append(id) }
         size += request.utf8().count
         if !fields.isEmpty { spared.append(["id": id, "fields": .array(fields.map { .string($0) })]) }
       case .left(let reason):
@@ -82,9 +80,7 @@ extension ConflictIndex {
       }
     }
     for position in repairs.missing { gaps.add(0...position.viewLength) }
-    let lists: [(String, JSON)] = [
-      ("requests", .array(requests)), ("left", .array(left)), ("spared", .array(spared)), ("inDoubt", .array(inDoubt)),
-    ]
+    let lists: [(String, JSON)] = [("requests", .array(requests)), ("left", .array(left)), ("spared", .array(spared))]
     return index.answer(lists, hasMore: !repairs.isAtEnd, gaps)
   }
 

@@ -35,7 +35,6 @@ package enum RepairAdvice {
   }
 
   /// A request of the method `write`. It leaves out the named fields of the lost write, since later work has changed them.
-  /// It is in doubt if a later write may have been a repair by an earlier release.
-  case request(JSON, without: [String], isInDoubt: Bool)
+  case request(JSON, without: [String])
   case left(Reason)
 }

@@ -58,21 +58,18 @@ package struct RepairRequests {
 
   private mutating func advise(on conflict: Conflict) throws -> RepairAdvice {
     do {
-      let evidence = try later.untracked.evidence(about: conflict)
-      // An ordinary sale can look the same, so only a node that has run an earlier release withholds the request.
-      if evidence == .strong, untrackedLength > 0 { throw Reason.earlierRelease }
       switch conflict.cause {
       case .replaced(let record, let loser, let winner):
         try requireRepairable(conflict, [Change(.delete, record.collection, record.key)])
         let (request, spared) = try restore(loser, over: winner, in: record, conflict.mark)
-        return .request(request, without: spared, isInDoubt: evidence != .none)
+        return .request(request, without: spared)
       case .refused(let outcome):
         guard let changes = conflict.write.changes else { return .left(.notAboutRecords) }
         try requireRepairable(conflict, changes)
         if later.unaware.overwritten.contains(conflict.mark.id) { return .left(.laterWork) }
         let id = try outcome.kind == .ignored ? unusedID(of: conflict) : nil
         let request = try Resolution.repair(of: conflict.mark.id, by: resend(changes, conflict.mark), usingUp: id)
-        return .request(request, without: [], isInDoubt: evidence != .none)
+        return .request(request, without: [])
       }
     } catch let reason as Reason {
       return .left(reason)

@@ -9,7 +9,7 @@ package struct HoldReply: Sendable, Equatable {
   package let holders: [String]
   package let lacking: [String]
   package internal(set) var obstacle: String?
-  /// Whether the model has no other unfinished version. False in replies from earlier releases.
+  /// Whether the model has no other unfinished version.
   var isAlone = false
 
   package var isEnough: Bool { holders.count >= needed }

@@ -162,7 +162,7 @@ final class ContentFetch {
       return .wants((try? content.blocks().joiningNeighbours()) ?? [content.blob.blocks], isBusy: false)
     }
     guard let expected else { return .complete }
-    // Earlier releases could record a wrong hash, so hash the content again before reporting a mismatch.
+    // The store may have a wrong hash from an earlier release, so hash the content again before reporting a mismatch.
     guard let hash = try content.knownHash(in: store), hash == expected.hash || isHashed else {
       var reader = try content.reader()
       reader.checksBlocks = true

@@ -9,8 +9,8 @@ import RegistryCalls
 /// The permissions that `registry-admin grant` has given to one key or token, at all nodes.
 ///
 /// A grant that names `read:PREFIX` is *limited*: its token reads only those prefixes, and the ones that it may write.
-/// All words of a limited grant are stored with `only:` in front. A node of an earlier release drops the words that it does
-/// not know, and so refuses the token. That node would take a plain `write:PREFIX` as the permission to read everything.
+/// All words of a limited grant are stored with `only:` in front, because a plain `write:PREFIX` in a stored grant
+/// includes the permission to read everything.
 package struct ClusterGrant: Hashable {
   private static let limitMark = "only:"
 
@@ -71,7 +71,7 @@ package struct ClusterGrant: Hashable {
   /// The lines of a permissions file that would have the same effect at this time.
   func lines(named name: String, at time: UInt64) -> [RightsLine] {
     guard lapse(at: time) == nil else { return [] }
-    // A key that is let in can replicate everything. An earlier release copies a limit to a key when it renews a name.
+    // A key that is let in can replicate everything. A stored grant may still limit a key, if 0.5.0 has renewed its name.
     guard isOfToken || !isLimited else { return [] }
     let parse = isLimited ? Self.limitedGrant : RightsLine.grant
     return rights.compactMap { parse($0, name) }.map { RightsLine($0, to: holder) }

@@ -21,8 +21,7 @@ package struct LastBackup: Hashable, Sendable {
   /// How long daily backups may go without a good snapshot.
   package static let overdueMilliseconds: UInt64 = 36 * 3_600_000
 
-  /// Stands in the place of the decision after a restore. Every real decision ranks above it, and releases that do not
-  /// know it pass it on.
+  /// Stands in the place of the decision after a restore. Every real decision ranks above it.
   private static let restore = Event(rank: 1, time: 0)
 
   private var snapshot = Event()

@@ -13,8 +13,8 @@ public import Protomux
 /// carries the capability of the registry's key (`SharedCapability`), so that only peers that know the key get cards.
 /// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
-/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as
-/// they do type 3: a private node tells a peer that it is not admitted, and sends nothing else. Type 4 carries the
+/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`.
+/// With type 3, a private node tells a peer that it is not admitted, and sends nothing else. Type 4 carries the
 /// signatures that the node has made ahead of its log. Types 5 and 6 are the request and reply of a quorum read; 7 and
 /// 8 relay them through other nodes. `CardMessage` has the further types, and `Greeting` what follows the capability.
 ///

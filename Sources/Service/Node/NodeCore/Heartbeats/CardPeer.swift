@@ -19,7 +19,7 @@ public final class CardPeer {
   package private(set) var isolation: Isolation?
   /// Ends the connection.
   package var disconnect: () -> Void = {}
-  /// The peer's greeting; nil from an earlier release, and from a private node that does not admit this one.
+  /// The peer's greeting; nil until it arrives, and from a private node that does not admit this one.
   private(set) var greeting: Greeting?
   private(set) var restoreMark: RestoreMark?
   /// What the operator was told about an isolated peer.

@@ -13,7 +13,7 @@ package struct Freshness {
   package struct Answer: Equatable {
     package let question: UInt64
     package let mark: Checkout
-    /// The length of the indexer's own log; 0 if the indexer runs release 0.2.0.
+    /// The length of the indexer's own log.
     package var logLength: UInt64 = 0
 
     package init(question: UInt64, mark: Checkout, logLength: UInt64 = 0) {
@@ -72,6 +72,6 @@ extension Freshness.Answer: CompactCodable {
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
-    (question, mark, logLength) = (try reader.uint(), try reader.value(), (try? reader.uint()) ?? 0)
+    (question, mark, logLength) = (try reader.uint(), try reader.value(), try reader.uint())
   }
 }

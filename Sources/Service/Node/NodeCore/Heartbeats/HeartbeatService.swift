@@ -13,8 +13,6 @@ package final class HeartbeatService {
   private let software: String
   private let settings: CardExchange.Settings
   private var writeTimes = WriteTimes()
-  /// The writer keys that peers without cards have reported, until they are stored as confirmed.
-  private var answers: Set<Fixed32> = []
 
   /// Begins with the stored cards. It writes cards for this node if the node has a log and its secret key.
   package init(
@@ -145,25 +143,9 @@ package final class HeartbeatService {
 
   // MARK: Which operations the members know
 
-  package func answered(_ writer: Fixed32) {
-    guard writer != Fixed32(), exchange.table[writer] == nil else { return }
-    answers.insert(writer)
-    confirmAnswers()
-  }
-
-  /// Stores that the writers in `answers` know the first four operations. If the store fails, the next exchange of
-  /// cards tries again.
-  private func confirmAnswers() {
-    guard !answers.isEmpty, isWriteLockFree,
-      (try? node.confirm(Confirmations(Array(answers), operationCount: 4))) != nil
-    else { return }
-    answers = []
-  }
-
   /// Exchanges ``Confirmations``, which say what operations members without cards know: stores the indexers', and sends ours.
   private func exchangeConfirmations() {
     guard isWriteLockFree, let members = try? node.base.reading({ node.base.info.indexers.map(\.key) }) else { return }
-    confirmAnswers()
     var heard = Confirmations()
     for member in members { exchange.table[member].map { heard.merge($0.card.confirmations) } }
     // If the store fails, the next exchange of cards tries again.

@@ -8,7 +8,7 @@ package struct NodeCapabilities: Hashable {
   package var takesTurns = true
   /// The programs that the node has; nil if its card does not list them.
   var programs: ProgramList?
-  /// See ``NodeRun/place``; nil from an earlier release.
+  /// See ``NodeRun/place``; nil in a stored card of a release before 0.4.0.
   var place: UInt64?
   /// The settings that the node enforces; nil before the first one.
   var settings: SettingStamps?
@@ -26,7 +26,7 @@ extension NodeCapabilities: CompactCodable {
     guard let place else { return }
     writer.uint64(place)
     let tellsOfBackups = makesBackups || lastBackup != LastBackup() || voteObstacle != nil
-    // Zeros stand for no settings, since earlier releases read the next 64 bytes as stamps.
+    // Zeros stand for no settings, since the layout has no flag for their absence.
     if settings != nil || tellsOfBackups { writer.value(settings ?? SettingStamps()) }
     guard tellsOfBackups else { return }
     writer.bool(makesBackups)

@@ -1,7 +1,7 @@
 public import ByteCoding
 import Hypercore
 package import HypercoreCrypto
-public import Registry
+import Registry
 
 /// A *card* is a signed heartbeat. With it a node tells the other nodes of its registry, every few seconds, that it is
 /// up, who it is and what it supports. It is signed with the key of the log that the node writes.
@@ -21,12 +21,12 @@ public struct NodeCard: Sendable, Hashable {
   public let operations: [UInt64]
   /// What the node confirms about members that write no cards.
   public let confirmations: Confirmations
-  /// The node's addresses and privacy setting; nil from an earlier release.
+  /// The node's addresses and privacy setting. Cards are stored, so this and the later parts may be missing.
   package let contact: Contact?
   /// The log entry at which the node's view diverged from the majority's; nil while they agree.
   package let parting: Checkout?
 
-  /// What other members may expect of the node; nil from an earlier release.
+  /// What other members may expect of the node.
   package let capabilities: NodeCapabilities?
   let sealed: SealedCard
   /// The public key that signs the node's log.
@@ -65,6 +65,4 @@ public struct NodeCard: Sendable, Hashable {
     }
     self.sealed = sealed
   }
-
-  public func knows(_ operation: RegistryOperation) -> Bool { operations.contains(operation.id) }
 }

@@ -15,7 +15,7 @@ extension CardExchange {
   /// Repeats the clone check or the restore check for an isolated peer. Call it periodically.
   func review(_ peer: CardPeer, now: UInt64) {
     guard peer.isolation == .otherCluster else { return clones?.review(peer, now: now) ?? () }
-    // Send no offer to a peer without a greeting: an earlier release would fast-forward to the offered state.
+    // Send no offer to a peer without a greeting: that peer may not know that it is isolated, and would fast-forward.
     if peer.greeting != nil, peer.sentOffer?.state.isEmpty != false {
       if let mark = restores?.mark { peer.send(.restoreMark) { $0.value(mark) } }
       makeOffer().map(peer.send)

@@ -22,7 +22,7 @@ package final class RestoreCheck {
     (self.node, self.exchange, mark) = (node, exchange, try? node.restoreMark())
   }
 
-  /// Whether a peer without a greeting is of another cluster, by its first message. Earlier releases have no marks.
+  /// Whether a peer without a greeting is of another cluster, by its first message.
   func isOfOtherCluster(_ peer: CardPeer) -> Bool {
     guard let mark else { return false }
     guard let offer = peer.offer, !offer.state.isEmpty else {
@@ -49,7 +49,7 @@ package final class RestoreCheck {
     return true
   }
 
-  /// Whether the operator has added a JavaScript node, or one of an earlier release. Such nodes send no mark, and a
+  /// Whether the operator has added a JavaScript node. Such nodes send no mark, and a
   /// restore drill does not need them.
   private var expectsUnmarkedPeers: Bool {
     // A node that is catching up still sees the members from before the restore, which must not count.
@@ -120,7 +120,7 @@ package final class RestoreCheck {
       let later = try Anchor.core(theirs.core).trail(offer.checkedLinks, [], &logs)
       return checkpoint == core || isProven && later[checkpoint] != nil
     }
-    // This node may have joined the restored cluster while it ran an earlier release, which stores no mark.
+    // The store has no mark if it joined the restored cluster with a release before 0.4.0.
     guard base.info.members == 0 else { return try Self.cores(of: base.offer()).contains(core) }
     // A node that has lost its database still knows the other members.
     let members = node.identity.members

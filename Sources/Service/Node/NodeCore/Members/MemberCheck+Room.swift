@@ -14,11 +14,6 @@ extension MemberCheck {
     }
   }
 
-  /// The members whose release copies the views, and does not say whether the disk has room for the copy.
-  package func membersThatCopyViews() throws -> [Fixed32] {
-    try presentMembers().filter { try NodeRelease(software: known($0)?.software)?.sharesViews == false }
-  }
-
   /// The reason why a change must wait until disks have room, or nil if it need not.
   ///
   /// - Parameter indexers: the indexers after the change.

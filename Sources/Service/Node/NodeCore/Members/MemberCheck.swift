@@ -119,40 +119,12 @@ package struct MemberCheck {
   /// The reason why a node must not become an indexer: it would compute another view. Nil if no reason is known.
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
     let joiner = try known(key)
+    if joiner?.runsOldRelease == true { return MemberRefusal(.tooOld, key) }
     if joiner?.parting != nil { return MemberRefusal(.viewDiffers, key) }
 
-    if let file = node.records.programs(missingIn: joiner?.programs).first {
-      // Since 0.4.0, a new node waits for its programs before it takes its vote. The vote of a node that has written
-      // counts at once.
-      let waitsForPrograms = joiner?.operations?.contains(ModelOperation.Kind.redirect.rawValue) == true
-      let wouldVoteWithoutProgram = try !waitsForPrograms || hasWritten(key)
-      if wouldVoteWithoutProgram { return MemberRefusal(.missingProgram(file), key) }
-    }
-    return try refusalOfRelease(of: joiner, key)
-  }
-
-  /// The reason why a node's release is too old for a vote, or nil. A release ignores the operations that it lacks, so
-  /// it is refused even if its view has not diverged yet.
-  private func refusalOfRelease(of joiner: LiveStatus.Node?, _ key: Fixed32) throws -> MemberRefusal? {
-    func lacks(_ operation: DatabaseOperation.Common) -> Bool {
-      joiner?.operations?.contains(operation.rawValue) == false
-    }
-    let isOldRelease = lacks(.extend) || lacks(.resolve) || lacks(.drop)
-    guard isOldRelease else { return nil }
-    // Only the definition shows which operations the database has used, so an old release must wait until it can be read.
-    let definition = try node.records.definition()
-
-    let isExtendedRegistry = definition.isRegistry && definition.isChanged
-    if isExtendedRegistry, lacks(.extend) {
-      return MemberRefusal(.tooOld(for: "an extended registry"), key)
-    }
-    if lacks(.resolve), try node.records.lastEndedConflict() != nil {
-      return MemberRefusal(.tooOld(for: "a database with a repaired or dismissed conflict"), key)
-    }
-    if !definition.droppedCollections.isEmpty, lacks(.drop) {
-      return MemberRefusal(.tooOld(for: "a database with a dropped collection"), key)
-    }
-    return nil
+    // A new node waits for its programs before it takes its vote. The vote of a node that has written counts at once.
+    guard let file = node.records.programs(missingIn: joiner?.programs).first, try hasWritten(key) else { return nil }
+    return MemberRefusal(.missingProgram(file), key)
   }
 
   /// The reason why a member must not leave yet: it has the last replica of a version. A silent member may always leave,

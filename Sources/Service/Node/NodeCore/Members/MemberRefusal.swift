@@ -18,8 +18,8 @@ package struct MemberRefusal: Error {
     case viewDiffers
     /// A replacement would remove all indexers.
     case lastIndexerReplaced
-    /// The node's release lacks an operation that the database has used. The text describes such a database.
-    case tooOld(for: String)
+    /// The node runs a release before ``OldestRelease``.
+    case tooOld
     /// The key is the server key of another node, or the key of that node's tools.
     case keyOfNode(Fixed32, isServer: Bool)
     /// The writer was added with a vote, and so cannot replace a plain writer.
@@ -81,7 +81,7 @@ package struct MemberRefusal: Error {
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
     case .votePending: "\(name(key)) was added as an indexer, but becomes one only when it writes its first log entry"
     case .viewDiffers: "\(name(key)) cannot become an indexer: its view differs from the view of the majority"
-    case .tooOld(let database): "\(name(key)) cannot become an indexer: its release does not support \(database)"
+    case .tooOld: "\(name(key)) cannot become an indexer: it runs a release before \(OldestRelease.version)"
     case .missingProgram(let file): "\(name(key)) cannot become an indexer: it lacks programs/\(file)"
     case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
     case .tooMany(let excess): "\(excess)"

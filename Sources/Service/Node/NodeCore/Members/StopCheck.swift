@@ -9,9 +9,7 @@ package struct StopCheck {
 
   /// - Parameter indexerSets: lists of indexers that each need a majority. The lists differ while a change of the
   ///   indexers is not final.
-  /// - Returns: nil if the running node is of a release that tells too little.
-  package init?(_ live: LiveStatus, at localKey: Fixed32?, indexerSets: [[Fixed32]]) {
-    guard live.tellsOfReplicas else { return nil }
+  package init(_ live: LiveStatus, at localKey: Fixed32?, indexerSets: [[Fixed32]]) {
     self.live = live
     self.localKey = localKey
     self.indexerSets = indexerSets

@@ -1,21 +1,18 @@
 public import ByteCoding
-public import Registry
+import Registry
 
-/// Which operations are supported by members that send no heartbeats. An operator vouches for them, or a node has asked
-/// them. Other members pass this on in their heartbeats, in key order: `uint count ‖ (writer(32) ‖ uint operations)…`.
+/// Which operations are supported by members that send no heartbeats. An operator vouches for them.
+/// Other members pass this on in their heartbeats, in key order: `uint count ‖ (writer(32) ‖ uint operations)…`.
 /// A member supports that many operations, from the lowest id.
 public struct Confirmations: Sendable, Hashable {
   private var counts: [Fixed32: UInt64]
 
   init() { counts = [:] }
 
-  /// States that `writers` know the first `operationCount` operations by their ids, by default all that this program
-  /// knows.
-  public init(_ writers: some Sequence<Fixed32>, operationCount: UInt64 = UInt64(RegistryOperation.ids.count)) {
-    counts = Dictionary(writers.map { ($0, operationCount) }, uniquingKeysWith: max)
+  /// States that `writers` know all operations that this program knows.
+  public init(_ writers: some Sequence<Fixed32>) {
+    counts = Dictionary(writers.map { ($0, UInt64(RegistryOperation.ids.count)) }, uniquingKeysWith: max)
   }
-
-  public func knows(_ writer: Fixed32, _ operation: RegistryOperation) -> Bool { knows(writer, operation.id) }
 
   func knows(_ writer: Fixed32, _ operation: UInt64) -> Bool {
     counts[writer, default: 0] > RegistryOperation.ids.count { $0 < operation }

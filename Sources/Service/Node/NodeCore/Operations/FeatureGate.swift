@@ -17,8 +17,6 @@ package final class FeatureGate {
 
   /// Whether to refuse nothing: the caller decides for itself, or no other node has ever had the logs.
   package var isOpen = false
-  /// Replaces the gate's own check for deletions and removals; see ``RegistryService/membersInDoubt``.
-  package var judge: ((RegistryOperation) throws -> MembersInDoubt?)?
   private let node: RegistryNode
   private let card: ((Fixed32) throws -> NodeCard?)?
   private let lost: Set<Fixed32>
@@ -46,12 +44,6 @@ package final class FeatureGate {
     if case .configure(let change) = operation, change.action == .remove, try node.settings().stamp() != nil {
       return nil
     }
-    if let judge, case .removeWriter(let bytes) = operation, let key = Fixed32(bytes) {
-      return try judge(.removeWriter(WriterKey(key)))
-    }
-    if let judge, case .change = operation, found[id] == nil {
-      found[id] = try judge(.deleteEntry(EntryName("")))?.members ?? []
-    }
     var members = try found[id] ?? members(unsureOf: id)
     found[id] = members
     // A member that is removed before its first log entry takes no part yet.
@@ -72,11 +64,6 @@ package final class FeatureGate {
 
   /// Whether all members support deletions that use the trash and keep concurrent changes.
   package func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
-
-  /// Whether a member's heartbeat shows a release without `WriteKey`, which came with the operation `rewrite`.
-  package func hasEarlierRelease() throws -> Bool {
-    try doubt(about: .rewrite([]))?.members.contains { try card?($0.key) ?? node.card(of: $0.key) != nil } == true
-  }
 
   private static let trash = DatabaseOperation.model(.emptyTrash(name: "", time: 0))
 

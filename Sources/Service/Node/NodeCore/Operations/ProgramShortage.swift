@@ -7,7 +7,7 @@ import Registry
 package struct ProgramShortage: Sendable {
   /// Each member with the `NAME@VERSION` of the programs that it lacks, or whose hash is not the pinned one.
   package private(set) var lacking: [(member: Fixed32, names: [String])] = []
-  /// The members that do not say which programs they have, as those in JavaScript, of earlier releases, or never heard of.
+  /// The members that do not say which programs they have, as those in JavaScript, or never heard of.
   package private(set) var untold: [Fixed32] = []
 
   /// How long a new program may take to show. Heartbeats are renewed every two seconds, and stored as often.

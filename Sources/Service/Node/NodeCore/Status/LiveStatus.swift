@@ -29,7 +29,7 @@ public struct LiveStatus: Sendable {
     public var silence: UInt64?
     /// How the node's cards arrive; nil unless it is up and sends cards.
     package var route: Route?
-    /// Whether the node keeps the registry private; nil for another program or an earlier release, which cannot.
+    /// Whether the node keeps the registry private; nil if it sends no heartbeats, as a JavaScript node.
     package var isPrivate: Bool?
     /// See ``NodeCard/parting``.
     package var parting: Checkout?
@@ -115,7 +115,7 @@ public struct LiveStatus: Sendable {
   public var logs: [NodeStatus.Log] = []
   /// The peers that the node was told to connect to.
   public var peers: [Peer] = []
-  /// The members and other nodes that were heard of; nil when the running node is too old to listen for them.
+  /// The members and other nodes that were heard of; nil from a stage that does not talk to peers.
   public var nodes: [Node]?
   /// Number of connections that replicate logs.
   public var replicatingCount = 0
@@ -148,8 +148,6 @@ public struct LiveStatus: Sendable {
   package var lastReplicas: [Fixed32: String]?
   /// Whether the store began empty, and still lacks replicas that fit and that a connected member has.
   package var awaitsReplicas = false
-  /// False if the two values above are unknown, since the node runs a release before 0.5.0.
-  var tellsOfReplicas = true
   package var plainPeers: [PlainPeer] = []
   /// The logs of writers that no connected peer can continue, with their lengths.
   package var exhaustedLogs: [Fixed32: UInt64] = [:]

@@ -3,7 +3,7 @@ import ByteCoding
 import Corestore
 
 /// Finds the problems that a running node sees among the members: silence, a lost quorum, indexers that cannot vote,
-/// indirect routes, members that cannot keep the registry private, and clock skew.
+/// indirect routes, releases that are too old, and clock skew.
 struct MemberLiveness {
   private let status: NodeStatus
   private let silent: [LiveStatus.Node]
@@ -17,7 +17,7 @@ struct MemberLiveness {
 
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
-    return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + privacyLeaks(name)
+    return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + oldReleases(name)
       + clocks(name) + missingVotes(name) + [ownMissingVote].compactMap(\.self)
   }
 
@@ -70,12 +70,15 @@ struct MemberLiveness {
     }
   }
 
-  private func privacyLeaks(_ name: (Fixed32) -> String) -> [NodeWait] {
-    let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
-    return (status.isPrivate ? open : []).map {
+  /// Reports the members that run a release before ``OldestRelease``, and this node if its store has newer tools. The last
+  /// heartbeat of a member that is not up may be from before its upgrade.
+  private func oldReleases(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let own = (status.live?.nodes ?? []).filter { $0.key == status.base.localKey }
+    return (own + status.otherMembers.filter { $0.presence == .up }).filter(\.runsOldRelease).map {
       NodeWait(
-        .openMember, "the registry is private, but \(name($0.key)) does not restrict access to it: upgrade that node",
-        from: [$0.key])
+        .oldRelease,
+        "\(name($0.key)) runs a release before \(OldestRelease.version), and may compute different records: "
+          + "upgrade and restart that node", from: [$0.key])
     }
   }
 

@@ -104,14 +104,13 @@ extension LiveStatus {
     (secretFile, secretWaits) = (json["secretFile"]?.string, list("secretWaits", wait) ?? [])
     processWaits = list("processWaits", wait) ?? []
     permittedWriters = list("permittedWriters") { Fixed32($0) } ?? []
-    // Older nodes send only the line for people.
-    storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
+    storeProblem = json["storeProblem"].flatMap { StoreProblem($0) }
     func table<T>(_ name: String, _ read: (JSON) -> T?) -> [Fixed32: T]? {
       json[name]?.object?.reduce(into: [:]) { all, item in Fixed32(JSON.string(item.0)).map { all[$0] = read(item.1) } }
     }
     (lastReplicas, exhaustedLogs) = (table("lastReplicas", \.string), table("exhaustedLogs", \.unsigned) ?? [:])
     plainPeers = (table("plainPeers", \.bool) ?? [:]).map { PlainPeer(server: $0, isKnown: $1) }
-    (awaitsReplicas, tellsOfReplicas) = (json["awaitsReplicas"]?.bool == true, json["awaitsReplicas"]?.bool != nil)
+    awaitsReplicas = json["awaitsReplicas"]?.bool == true
   }
 
   /// What the tools and stages on the node's store need to reach the same verdicts.

@@ -112,7 +112,7 @@ public struct NodeStatus: Sendable {
   package func stopObjections(to member: Fixed32) -> [String]? {
     guard let live, base.info.members > 0 else { return nil }
     let indexerSets = [base.indexers, base.info.indexers.map(\.key)].filter { $0.contains(member) }
-    return StopCheck(live, at: base.localKey, indexerSets: indexerSets)?.objections(to: member)
+    return StopCheck(live, at: base.localKey, indexerSets: indexerSets).objections(to: member)
   }
 
   /// The nodes that are up and have not diverged, but are not members.

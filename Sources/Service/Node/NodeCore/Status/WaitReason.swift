@@ -19,7 +19,7 @@ extension NodeStatus {
     case clusterSecret = "cluster-secret"
     case clone, clock, indirect, unprotected
     case notAdmitted = "not-admitted"
-    case openMember = "open-member"
+    case oldRelease = "old-release"
     case diverged, replay, stalled
     case noAgreement = "no-agreement"
     case oddMember = "odd-member"
@@ -49,7 +49,7 @@ extension NodeStatus {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged, .joining:
         .stopsService
-      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
+      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .oldRelease,
         .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
         .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase,
         .certificate:

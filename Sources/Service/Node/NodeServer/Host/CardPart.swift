@@ -8,8 +8,6 @@ final class CardPart: ConnectionPart {
   private let peer: CardPeer
   private let onEvent: () -> Void
   private let now: () -> UInt64
-  /// Called when the other side does not support the exchange.
-  var onRejection: (() -> Void)?
   /// Called once the other side has answered, unless it may be a clone.
   var onConfirmation: ((Connection) -> Void)?
   /// The replication on the same connection, which is stopped if the peer is isolated.
@@ -47,9 +45,7 @@ final class CardPart: ConnectionPart {
   func owns(_ channel: MuxChannel) -> Bool { channel == peer.channel }
 
   func handle(_ event: MuxEvent, on connection: Connection) throws(ProtomuxError) {
-    let wasOpen = peer.isOpen
     try peer.handle(event, now: now())
-    if case .closed = event, !wasOpen { onRejection?() }
     if peer.isolation != nil, nextDeadline == nil {
       replication?.drain(on: connection)
       nextDeadline = connection.now + Self.reviewMilliseconds

@@ -306,7 +306,6 @@ package final class NodeHost: @unchecked Sendable {
     cards.onConfirmation = { [weak self] in self?.peers?.confirm($0) }
     let peerCall = PeerCall(peer, on: connection)
     survey.add(peerCall)
-    if isTrusted(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(peerCall) } }
     return [replication, cards, peerCall, passHolder]
   }
 
@@ -318,26 +317,11 @@ package final class NodeHost: @unchecked Sendable {
     }
   }
 
-  /// Asks a peer that sends no heartbeats which log it writes. Releases from before heartbeats name the log in their
-  /// status. Other programs do not have this method.
-  private func askForWriter(_ peerCall: PeerCall) {
-    peerCall.ask("status", timeoutMilliseconds: 10_000) { [weak self] answer in
-      if let answer, let status = try? Status(decoding: answer) { self?.driver.answered(status.localKey) }
-    }
-  }
-
   /// Asks the connected nodes what they wait for; see ``PeerSurvey``.
   package func askPeers(completion: @escaping ([JSON]) -> Void) {
     assertOnThread()
     if !hasPeers, let stageSurvey { return stageSurvey.ask(at: TransportLoop.now, completion: completion) }
     survey.ask(Set(driver.nodes(at: TransportLoop.now).compactMap(\.server)), completion: completion)
-  }
-
-  /// Whether to trust what a peer says about itself without proof: the operator has listed the peer, or allows it to
-  /// write.
-  private func isTrusted(_ peer: Peer, on connection: Connection) -> Bool {
-    rights.last.rights.grant(of: peer.publicKey, isLocal: connection.comesFromThisMachine).prefixes == nil
-      || peers?.isNamed(peer.publicKey) == true
   }
 
   /// Finds the other nodes of the registry in a DHT, and lets them and readers of the view find this one.

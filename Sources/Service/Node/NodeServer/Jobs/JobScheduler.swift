@@ -143,7 +143,7 @@ final class JobScheduler {
   /// Makes the cluster expect backups: when a member first has `--backup`, and again with each of its snapshots.
   func add(to last: inout LastBackup) {
     guard jobs.backupTarget != nil else { return }
-    // An earlier release has kept the time only in the file `jobs`.
+    // A store from before 0.5.0 has the time only in the file `jobs`.
     if last.time == nil, let time = state.backup.successTime { last.noteSnapshot(begunAt: time) }
     guard exchange(&hasNewSnapshot, with: false) || !last.isDecided, !last.isExpected,
       (try? host.node.base.reading({ try host.node.isWriter() })) == true

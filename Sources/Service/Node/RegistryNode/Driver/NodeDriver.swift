@@ -564,15 +564,6 @@ public final class NodeDriver {
   /// This node, the members of the registry, and other nodes that are not silent, in the order of their keys.
   public func nodes(at now: UInt64) -> [LiveStatus.Node] { peers?.cards.nodes(at: now) ?? [] }
 
-  /// The members that may not know an operation; see ``RegistryNode/membersInDoubt(about:card:)``.
-  public func membersInDoubt(about operation: RegistryOperation) throws -> MembersInDoubt? {
-    try node.membersInDoubt(about: operation) { [self] in card(of: $0) }
-  }
-
-  /// Notes that a trusted peer without a card named the log that it writes. Only versions of our program from before
-  /// cards do so, and these know four operations.
-  public func answered(_ writer: Fixed32) { peers?.cards.answered(writer) }
-
   /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
   package func isForeign(_ server: Fixed32) -> Bool { peers?.isForeign(server) == true }
 

@@ -131,16 +131,15 @@ final class PeerPart {
     return peerState
   }
 
-  /// Whether a quorum read can succeed. Nodes that know the operation `once` answer such reads, since both came in one
-  /// release. An indexer without a card is assumed to answer, as its card may be on the way, unless a node that sends
-  /// no cards is connected.
+  /// Whether a quorum read can succeed. Nodes that send cards answer such reads. An indexer without a card is assumed to
+  /// answer, as its card may be on the way, unless a node that sends no cards is connected.
   func prospect(at now: UInt64) -> QuorumRead.Prospect {
     // A node that has nothing yet takes the founder for the only indexer, and one that catches up may be unable to read
     // the indexers.
     guard node.base.info.members > 0, let indexers = try? node.base.reading({ node.base.activeIndexers }),
       !indexers.isEmpty
     else { return .good }
-    let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
+    let exchange = cards.exchange
     // Only nodes subscribe to announcements. The workshop's nodes do not, so `hasPlainSource` looks for them.
     let hasPlainNode = topic.peers.count(where: \.isOpen) > exchange.peerCount
     let unknown = indexers.filter { $0 != node.localKey && exchange.table[$0] == nil }
@@ -148,7 +147,7 @@ final class PeerPart {
     // A vote may have been relayed by another node. It proves nothing once this node has lost all peers with cards.
     let voting = exchange.listeningSince == nil ? [] : unknown.filter { cards.isUp($0, at: now) }
     func canAnswer(_ key: Fixed32) -> Bool {
-      key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? connected.isEmpty
+      key == node.localKey || exchange.table[key] != nil || connected.isEmpty
     }
     let up = indexers.filter { key in
       key == node.localKey || connected.contains(key) || voting.contains(key)

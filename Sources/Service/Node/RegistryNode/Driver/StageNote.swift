@@ -23,7 +23,7 @@ struct StageNote: Equatable {
   var lacksMajority = false
   /// From the `order` stage: whether it holds the write lock for ``LongWork``.
   var hasLongWork = false
-  /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
+  /// When the stage last took a step, in seconds since the machine booted.
   var lastStepTime: UInt64 = 0
   /// From the `calls` and `order` stages: changes when the `peers` stage is to request votes.
   var voteRequestCount: UInt64 = 0
@@ -44,7 +44,7 @@ extension StageNote: CompactCodable {
     }
     writer.uint64(survey.time)
     writer.buffer(survey.answer)
-    // Newer fields come last, so that stages can be upgraded one by one.
+    // Add new fields at the end, where readers ignore them, so that stages can be upgraded one by one.
     writer.bool(holdsWrites)
     writer.uint(demand?.permit?.length ?? 0)
     writer.uint(demand?.permit?.delayMilliseconds ?? 0)
@@ -83,33 +83,31 @@ extension StageNote: CompactCodable {
       waits.append(NodeWait(reason, text))
     }
     survey = StageNotes.Survey(time: try reader.uint64(), answer: try reader.buffer())
-    prospect = .hopeless
-    guard let holdsWrites = try? reader.bool(), let length = try? reader.uint() else { return }
-    self.holdsWrites = holdsWrites
-    let permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
+    holdsWrites = try reader.bool()
+    let permit = Voter.Permit(length: try reader.uint(), delayMilliseconds: try reader.uint())
     if permit.delayMilliseconds > 0 { demand?.permit = permit }
-    guard let question = try? reader.uint() else { return }
-    (self.question, isShutOut) = (question, try reader.bool())
+    (question, isShutOut) = (try reader.uint(), try reader.bool())
     prospect = QuorumRead.Prospect(rawValue: try reader.uint()) ?? .good
     var keys: [Fixed32] = []
     for index in 0..<(try reader.count()) {
       keys.append(try reader.fixed32())
       answers[keys[index]] = Freshness.Answer(question: try reader.uint(), mark: try reader.value())
     }
-    for key in keys { answers[key]?.logLength = (try? reader.uint()) ?? 0 }
-    lastStepTime = (try? reader.uint()) ?? 0
+    for key in keys {
+      let length = try reader.uint()
+      answers[key]?.logLength = length
+    }
+    lastStepTime = try reader.uint()
     var followed: Set<Fixed32> = []
-    for _ in 0..<((try? reader.count()) ?? 0) { followed.insert(try reader.fixed32()) }
+    for _ in 0..<(try reader.count()) { followed.insert(try reader.fixed32()) }
     if !followed.isEmpty { demand?.permit?.followed = followed }
-    lacksMajority = (try? reader.bool()) ?? false
-    hasLongWork = (try? reader.bool()) ?? false
-    for _ in 0..<((try? reader.count()) ?? 0) {
+    (lacksMajority, hasLongWork) = (try reader.bool(), try reader.bool())
+    for _ in 0..<(try reader.count()) {
       let (key, limit) = (try reader.fixed32(), try reader.uint())
       demand?.limits[key] = Int(clamping: limit)
     }
-    // The note of an earlier release ends here.
-    voteRequestCount = (try? reader.uint()) ?? 0
-    peerState.voteRequestCount = (try? reader.uint()) ?? 0
-    if let text = try? reader.string(), !text.isEmpty { https = HTTPSStatus(try? JSON(parsing: text)) }
+    (voteRequestCount, peerState.voteRequestCount) = (try reader.uint(), try reader.uint())
+    let text = try reader.string()
+    if !text.isEmpty { https = HTTPSStatus(try? JSON(parsing: text)) }
   }
 }

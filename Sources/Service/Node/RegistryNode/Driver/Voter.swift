@@ -24,12 +24,10 @@ final class Voter {
     /// Whether the writer sends no heartbeats, like a JavaScript node.
     let isForeign: Bool
     let takesTurns: Bool
-    let requestsVotes: Bool
 
     init(_ heartbeat: NodeCard?) {
       isForeign = heartbeat == nil
       takesTurns = heartbeat != nil && heartbeat?.capabilities?.takesTurns != false
-      requestsVotes = NodeRelease(software: heartbeat?.software)?.requestsVotes == true
     }
   }
 
@@ -135,10 +133,10 @@ final class Voter {
   }
 
   /// Whether the entries of a writer must not wait for the end of a rest. Each piece of a backlog needs a round of votes, and
-  /// at a member that cannot request votes, somebody may be waiting.
+  /// somebody may be waiting at a JavaScript member, which cannot request votes.
   private func needsPromptAnswers(_ writer: Fixed32, _ now: UInt64) -> Bool {
     guard writer != node.localKey else { return false }
-    return isMerging(writer, now) || !abilities(of: writer, now).requestsVotes
+    return isMerging(writer, now) || abilities(of: writer, now).isForeign
   }
 
   private func updatePermit(at now: UInt64) {

@@ -2,7 +2,7 @@ package import SchemaJSON
 
 /// A place in one history of a database, for followers that come back later, perhaps to another node.
 ///
-/// The forms are in docs/reference/formats/databases.md §10.7. Nodes of 0.3.0 can read each one, and at worst repeat changes.
+/// The forms are in docs/reference/formats/databases.md §10.7. Followers store positions, so every form stays readable.
 package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
   /// A prefix of a view, identified by its length and hash.
   struct State: Equatable {

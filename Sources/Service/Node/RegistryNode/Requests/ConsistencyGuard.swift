@@ -90,17 +90,17 @@ struct ConsistencyGuard {
   }
 
   /// The ids under which an earlier attempt may have stored the write. A new write gets the first one.
-  func ids(of request: WriteRequest, besideEarlierRelease: () throws -> Bool) throws -> [WriteID] {
-    let ids = [try options.key?.id(of: request), options.id].compactMap(\.self)
-    // A member of an earlier release looks a retry up only by the caller's own id.
-    return try ids.count > 1 && besideEarlierRelease() ? ids.reversed() : ids
+  ///
+  /// Stores from before 0.3.0 have their writes only under the caller's own id.
+  func ids(of request: WriteRequest) throws -> [WriteID] {
+    [try options.key?.id(of: request), options.id].compactMap(\.self)
   }
 
   /// The signed idempotency table, once it has this write. Before that, a reordering can still change the outcome.
   func signedNotes(of id: WriteID) throws -> IdempotencyTable {
     var seen = IdempotencyTable(try service.records(.signed))
     guard try seen.outcome(of: id) != nil else { throw untilSigned(isStored: true) }
-    // Callers that send only an id expect an empty reply, unless they are new enough to name their load.
+    // Callers that send only an id expect an empty reply, unless they name their load.
     let isReported = options.key != nil || call.load != nil
     if let state = call.state { state.isReplay = isReported && !state.hasStored }
     return seen
@@ -149,7 +149,7 @@ struct ConsistencyGuard {
     guard try !service.isConfirmed(call.state), options.consistency == .fresh else { return }
     throw RegistryFailure.refused(
       "A fresh read needs confirmation from a majority of the indexers, but indexers "
-        + "that run JavaScript or an earlier release cannot confirm reads",
+        + "that run JavaScript cannot confirm reads",
       .memberInDoubt)
   }
 }

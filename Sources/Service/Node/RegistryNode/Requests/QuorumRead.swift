@@ -6,7 +6,7 @@ import Registry
 
 /// Asks the indexers for their signing progress, once for all calls that are waiting for a fresh state.
 final class QuorumRead {
-  /// Whether a quorum read can succeed. JavaScript indexers and those of early releases count toward the majority, but confirm no reads.
+  /// Whether a quorum read can succeed. JavaScript indexers count toward the majority, but confirm no reads.
   enum Prospect: UInt64 {
     /// The indexers that can confirm reads are not a majority.
     case hopeless

@@ -96,9 +96,8 @@ public final class RegistryService {
   package var heardNodes: () -> [LiveStatus.Node] = { [] }
   /// Returns the reply to `node-status`, a JSON object. Nil when no ``NodeDriver`` runs the node.
   public var describe: (() throws -> [UInt8])?
-  /// Returns the members that may not know an operation, which is then refused. Nil when the caller checks this
-  /// itself.
-  public var membersInDoubt: ((RegistryOperation) throws -> MembersInDoubt?)?
+  /// Whether to refuse operations that a member may not know. A service without a ``NodeDriver`` hears of no members.
+  package var usesFeatureGate = false
   /// Returns a member's last heartbeat. The stored one can be seconds old, as when another process held the lock.
   package var card: ((Fixed32) throws -> NodeCard?)?
   /// The index for reading, as the view was at a length; nil when the bee must answer.

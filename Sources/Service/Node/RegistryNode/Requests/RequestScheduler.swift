@@ -71,7 +71,7 @@ package final class RequestScheduler {
     (service.quorum, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
     service.memberChangers = { [weak waits] in waits?.memberChangers ?? [] }
     service.isShutOut = { [unowned driver] in driver.isShutOut }
-    service.membersInDoubt = { [unowned driver] in try driver.membersInDoubt(about: $0) }
+    service.usesFeatureGate = true
     service.card = { [unowned driver] in driver.card(of: $0) }
   }
 

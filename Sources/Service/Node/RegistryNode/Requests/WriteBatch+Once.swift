@@ -13,7 +13,7 @@ extension WriteBatch {
     guard let consistency = context.consistency, consistency.call.options.countsOnce else { return true }
     try claim(request)
     guard !isReadingOnly else { throw Wait.otherWriter }
-    let ids = try consistency.ids(of: request, besideEarlierRelease: gate.hasEarlierRelease)
+    let ids = try consistency.ids(of: request)
     let hasKey = consistency.call.options.key != nil
     if hasKey, keyed.contains(ids[0]) { try flush() }
     var seen = IdempotencyTable(records)

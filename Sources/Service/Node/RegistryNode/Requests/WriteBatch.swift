@@ -85,7 +85,7 @@ package struct WriteBatch {
     (self.service, self.trial) = (service, trial)
     self.isReadingOnly = isReadingOnly
     self.gate = gate ?? FeatureGate(service.node, card: service.card)
-    if gate == nil { (self.gate.isOpen, self.gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt) }
+    if gate == nil { self.gate.isOpen = !service.usesFeatureGate }
   }
 
   /// Suspends the call for a fresh read if its caller waits for signatures. Call it before an effect that depends on the state.

@@ -101,7 +101,7 @@ package struct NodeRecord: Sendable {
   func options(ofProcess process: Int32, stage: NodeStage?) -> OptionList? {
     // A file that cannot be read leaves the command line as the source.
     if isRecorded(process, stage: stage), let own = try? OptionList(file: path(of: stage)) { return own }
-    // The process is still starting, has found the disk full, or is of an earlier release.
+    // The process is still starting, or has found the disk full.
     let words = ProcessArguments.of(process)
     let tool = (stage?.command ?? "rpc-serve").prefix { $0 != " " }
     guard words.first?.split(separator: "/").last == tool else { return nil }

@@ -7,11 +7,10 @@ import HypercoreCrypto
 /// What the order has after some conflicts, as far as their repairs depend on it.
 ///
 /// The present records do not tell who has changed them, or whether a key was deleted and used again. So this type reads the
-/// order once, from the first conflict to the end, and hands each step to its three parts.
+/// order once, from the first conflict to the end, and hands each step to its two parts.
 struct LaterWrites {
   var work: LaterWork
   private(set) var unaware = UnawareWrites()
-  private(set) var untracked = UntrackedRepairs()
   /// The place after the last part of the order that is not stored. Nothing is certain about a conflict before that place.
   private(set) var completeFrom: UInt64 = 0
   /// The verdicts on refused writes.
@@ -26,7 +25,6 @@ struct LaterWrites {
       guard let conflict = try finder.conflict(at: mark) else { continue }
       try work.watch(conflict)
       try unaware.watch(conflict)
-      try untracked.watch(conflict)
       start = min(start ?? .max, mark.place)
     }
     if let start { try read(from: start, finder.cache) }
@@ -58,7 +56,6 @@ struct LaterWrites {
     guard step.hasValues || !step.ignored.isEmpty else { return }
     let writes = try cache.writes(of: step)
     try work.take(writes)
-    try untracked.take(writes, seeing: clock, in: cache.order.view)
     guard !step.before.heads.allSatisfy(clock.includes) else { return }
     for (number, write) in writes.writes.enumerated().dropFirst(writes.ignoredCount) where unaware.concerns(write) {
       guard try writes.outcome(of: number).kind == .refused else {

@@ -1,0 +1,25 @@
+import Registry
+
+/// The oldest release of hypertools that may run beside this one. An older member may skip operations, and so compute
+/// another view. It gets no vote, and makes the other nodes unhealthy.
+package enum OldestRelease {
+  package static let version = "0.6.0"
+  /// The newest operation of that release.
+  fileprivate static let operation = DatabaseOperation.Common.resolve
+
+  fileprivate static func numbers(of version: some StringProtocol) -> [Int] {
+    version.split(separator: ".").compactMap { Int($0) }
+  }
+}
+
+extension LiveStatus.Node {
+  /// Whether the node's last heartbeat shows a release before ``OldestRelease``. False for a node that sends no heartbeats,
+  /// such as a JavaScript member.
+  var runsOldRelease: Bool {
+    // A program that embeds a node may name no release, so only its operations show its age.
+    if operations?.contains(OldestRelease.operation.rawValue) == false { return true }
+    guard let words = software?.split(separator: " "), words.count > 1, words[0] == "hypertools" else { return false }
+    let numbers = OldestRelease.numbers(of: words[1])
+    return !numbers.isEmpty && numbers.lexicographicallyPrecedes(OldestRelease.numbers(of: OldestRelease.version))
+  }
+}
