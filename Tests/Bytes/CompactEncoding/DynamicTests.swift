@@ -75,6 +75,7 @@ import Testing
       "1:2:3:4:5:6:7:8:9", "12345::", "g::", "1:2:3:4:5:6:7::8:9", "1:", ":1", "1::2:", "::ffff:1.2.3.4",
     ]
     for text in refused { #expect(IPAddress(text) == nil, "\(text)") }
+    #expect(IPAddress("010.0.0.1")?.description == "10.0.0.1")
     #expect(IPAddress("1::8")?.description == "1:0:0:0:0:0:0:8")
     #expect(IPAddress("::")?.description == "0:0:0:0:0:0:0:0")
     #expect(IPAddress("FE80::1")?.description == "fe80:0:0:0:0:0:0:1")

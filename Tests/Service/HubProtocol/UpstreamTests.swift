@@ -10,7 +10,7 @@ import Upstream
     ("/a?b", "https://hub.example:8443/a?b"), ("//cdn.example/a", "https://cdn.example/a"),
     ("?c", "https://hub.example:8443/x/y?c"),
     ("z#part", "https://hub.example:8443/x/z"), ("HTTP://CDN.example:80", "http://cdn.example"),
-    ("https://[::1]:9/a", "https://[::1]:9/a"),
+    ("https://[::1]:9/a", "https://[::1]:9/a"), ("/a?b[]=%2F|", "https://hub.example:8443/a?b[]=%2F|"),
   ])
   func aReferenceLeadsWhereItDoesInABrowser(reference: String, expected: String) {
     #expect(WebAddress("https://hub.example:8443/x/y?old")?.following(reference)?.description == expected)

@@ -48,6 +48,9 @@ extension IPv4Address: LosslessStringConvertible {
   }
 
   /// Parses four decimal numbers separated by dots; nil for any other text.
+  ///
+  /// What an operation in the logs may store depends on the texts that both families accept, so those never change.
+  /// `inet_pton` differs: it refuses `010.0.0.1`, and accepts `::ffff:1.2.3.4`.
   public init?(_ text: String) {
     let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard parts.count == 4 else { return nil }

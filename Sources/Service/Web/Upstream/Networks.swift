@@ -45,10 +45,10 @@ package enum Networks {
       })
     else { return nil }
     return found.map { address in
-      guard address.count == 16 else { return address.map { "\($0)" }.joined(separator: ".") }
-      return "["
-        + (0..<8).map { String(Int(address[2 * $0]) << 8 | Int(address[2 * $0 + 1]), radix: 16) }.joined(separator: ":")
-        + "]"
+      var buffer = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
+      inet_ntop(address.count == 4 ? AF_INET : AF_INET6, address, &buffer, socklen_t(buffer.count))
+      let text = String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init), as: UTF8.self)
+      return address.count == 4 ? text : "[\(text)]"
     }
   }
 

@@ -1,4 +1,7 @@
 /// An address for HTTP, in a form that every program reads in the same way.
+///
+/// The path and the query stay as they were sent, since an upstream may have signed them. `URLComponents` would
+/// escape a query such as `a[]=%2F` once more, or refuse it.
 package struct WebAddress: Sendable, Hashable, CustomStringConvertible {
   package let isSecure: Bool
   /// In lower case; an address of IPv6 has its brackets.
