@@ -89,7 +89,7 @@ extension ExampleTypes {
     "extension": { try coded(ExtensionMessage(name: $0.text("name"), payload: $0.bytes("payload"))) },
     "announce": {
       WakeupMessage.announce(
-        try ($0.array ?? []).map { WakeupHint(key: try $0.key("key"), length: try $0.number("length")) }
+        try ($0.array ?? []).map { Checkout(key: try $0.key("key"), length: try $0.number("length")) }
       ).encoded()
     },
     "rpc request": {

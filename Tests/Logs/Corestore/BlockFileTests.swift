@@ -196,7 +196,7 @@ import Testing
     defer { close(descriptor) }
     let place = FiledBlocks(1..<count, in: BlockFile(path: path, blockByteCount: UInt64(size), stamp: nil))
     let byteCount = UInt64(all.reduce(0) { $0 + $1.count })
-    try store.receive(BlockReceiver(place, byteCount: byteCount, descriptor: descriptor), of: log)
+    try store.receive(with: OneFile(place: place, byteCount: byteCount, descriptor: descriptor), of: log)
     let verifier = BlockVerifier(log)
     var order = (0..<count).shuffled(using: &random)
     while !order.isEmpty {
@@ -255,4 +255,19 @@ import Testing
       #expect(zip(runs, runs.dropFirst()).allSatisfy { $0.joined(with: $1) == nil }, "seed \(seed): runs are joined")
     }
   }
+}
+
+/// Writes the blocks of one file as they arrive.
+private struct OneFile: BlockTaker {
+  let place: FiledBlocks
+  let byteCount: UInt64
+  let descriptor: Int32
+
+  func take(_ block: StoredBlock) throws -> FiledBlocks? {
+    guard let spot = place.spot(of: block, inFileOf: byteCount) else { return nil }
+    #expect(pwrite(descriptor, Array(block.bytes), block.bytes.count, off_t(spot.offset)) == block.bytes.count)
+    return spot
+  }
+
+  func didTake() {}
 }

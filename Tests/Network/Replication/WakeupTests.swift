@@ -56,8 +56,8 @@ import Testing
     #expect(try WakeupMessage(type: 3, decoding: bytes[...]) == nil)
   }
 
-  func hints(_ value: JSON) throws -> [WakeupHint] {
-    try (value.array ?? []).map { WakeupHint(key: try $0.fixed32("key"), length: try $0.number("length")) }
+  func hints(_ value: JSON) throws -> [Checkout] {
+    try (value.array ?? []).map { Checkout(key: try $0.fixed32("key"), length: try $0.number("length")) }
   }
 
   /// The hash of the handshake between the key pairs 1 to 4, from which the recorded streams have their keys.
@@ -176,7 +176,7 @@ import Testing
   @Test func mangledMessagesNeverCrash() throws {
     let messages: [WakeupMessage] = [
       .lookup(hash: nil), .lookup(hash: Fixed32()),
-      .announce([WakeupHint(key: Fixed32(), length: 1 << 40), WakeupHint(key: Fixed32(), length: 0)]),
+      .announce([Checkout(key: Fixed32(), length: 1 << 40), Checkout(key: Fixed32(), length: 0)]),
       .info(isActive: true),
     ]
     for message in messages {

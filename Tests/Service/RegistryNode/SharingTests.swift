@@ -44,7 +44,7 @@ import Testing
 
     /// Announces the log of a writer.
     func announce(_ key: Fixed32) throws {
-      topic.announce([WakeupHint(key: key, length: 7)])
+      topic.announce([Checkout(key: key, length: 7)])
       try run()
       driver.received(at: now)
       try run()

@@ -5,8 +5,6 @@ import HypercoreCrypto
 /// What users of a store know of blocks that lie in files.
 extension Corestore {
   /// Writes blocks of a log that arrive from now on into a file. Other connections do not.
-  public func receive(_ receiver: BlockReceiver, of log: Hypercore) throws { try receive(with: receiver, of: log) }
-
   package func receive(with receiver: any BlockTaker, of log: Hypercore) throws {
     guard let storage = context.storage as? SQLiteStorage,
       let record = try context.read({ try storage.core(discoveryKey: log.discoveryKey) })
@@ -15,7 +13,7 @@ extension Corestore {
   }
 
   /// Ends the use of all files that wait for blocks.
-  public func endReceiving() {
+  package func endReceiving() {
     guard let storage = context.storage as? SQLiteStorage else { return }
     storage.files.receivers = []
     storage.files.arrived = [:]

@@ -1,9 +1,6 @@
 public import ByteCoding
 public import HypercoreCrypto
 
-/// A log that may have new blocks, with its length at the sender.
-public typealias WakeupHint = Checkout
-
 /// The handshake that both sides send when they open a wakeup channel: `uint version (0) ‖ 32 bytes capability ‖
 /// uint flags`, with flag 1 for active.
 public struct WakeupHandshake: Hashable, Sendable, CompactCodable {
@@ -38,8 +35,8 @@ public struct WakeupHandshake: Hashable, Sendable, CompactCodable {
 public enum WakeupMessage: Hashable, Sendable {
   /// Type 0, "which logs have new blocks?": `uint flags (1 = hash) ‖ [32 bytes]`. The application defines the hash.
   case lookup(hash: Fixed32?)
-  /// Type 1, "these logs have new blocks": an array of ``WakeupHint``.
-  case announce([WakeupHint])
+  /// Type 1, "these logs have new blocks": an array of `Checkout`, each with the length of its log at the sender.
+  case announce([Checkout])
   /// Type 2, whether the sender uses the topic: `uint flags`, 1 for active.
   case info(isActive: Bool)
 

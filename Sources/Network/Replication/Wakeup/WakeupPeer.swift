@@ -84,7 +84,7 @@ public final class WakeupPeer {
   }
 
   /// Tells the peer which logs have new blocks. Sends nothing if the list is empty.
-  public func announce(_ hints: [WakeupHint]) {
+  public func announce(_ hints: [Checkout]) {
     if !hints.isEmpty { send(.announce(hints)) }
   }
 

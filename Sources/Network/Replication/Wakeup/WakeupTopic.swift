@@ -32,7 +32,7 @@ public final class WakeupTopic {
   /// Called when a peer asks which logs have new blocks.
   public var onLookup: ((WakeupPeer, Fixed32?) -> Void)?
   /// Called when a peer tells which logs have new blocks.
-  public var onAnnounce: ((WakeupPeer, [WakeupHint]) -> Void)?
+  public var onAnnounce: ((WakeupPeer, [Checkout]) -> Void)?
   /// Called when a peer's state changes: see ``WakeupPeer/Change``.
   public var onPeer: ((WakeupPeer, WakeupPeer.Change) -> Void)?
 
@@ -74,7 +74,7 @@ public final class WakeupTopic {
   }
 
   /// Tells all peers that have proved to know the secret which logs have new blocks.
-  public func announce(_ hints: [WakeupHint]) {
+  public func announce(_ hints: [Checkout]) {
     for peer in peers where peer.isOpen { peer.announce(hints) }
   }
 

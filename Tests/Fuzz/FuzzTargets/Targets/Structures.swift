@@ -1,5 +1,6 @@
 import CompactEncoding
 import Hypercore
+import HypercoreCrypto
 import Hyperschema
 import ProtomuxRPC
 import Registry
@@ -27,7 +28,7 @@ extension FuzzTarget {
       Shape(HandshakeMessage.self), Shape(SyncMessage.self), Shape(CancelMessage.self), Shape(NoDataMessage.self),
       Shape(WantMessage.self), Shape(BitfieldMessage.self), Shape(RangeMessage.self), Shape(ExtensionMessage.self),
       Shape(RequestMessage.self), Shape(DataMessage.self), Shape(FrozenHandshake.self), Shape(WakeupHandshake.self),
-      Shape(WakeupHint.self),
+      Shape(Checkout.self),
       Shape(CapabilityHandshake.self),
       Shape("WakeupMessage") { bytes in
         guard let type = bytes.first.map({ UInt64($0 & 3) }) else { return .refused }

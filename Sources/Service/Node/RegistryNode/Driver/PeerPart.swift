@@ -299,10 +299,10 @@ final class PeerPart {
   private func announce(to peer: WakeupPeer) {
     let base = node.base
     let writers = (try? base.reading { base.announcement }) ?? []
-    peer.announce(writers.map { WakeupHint(key: $0.key, length: $0.length) })
+    peer.announce(writers)
   }
 
-  private func hear(_ announced: [WakeupHint]) {
+  private func hear(_ announced: [Checkout]) {
     do {
       let known = try announced.filter { try sharing.isOfMember($0.key) }
       guard !known.isEmpty else { return }
