@@ -5,8 +5,8 @@ package import SchemaJSON
 
 /// A request of the method `write` that ends a conflict: a repair or a dismissal (docs/reference/conflicts.md).
 ///
-/// The id of the conflict stands inside the changes, and not beside them. Earlier releases of `rpc-call` drop an unknown
-/// member of a request, and would send a repair as a plain write; they refuse an unknown member of a change.
+/// The id of the conflict stands inside the changes, and not beside them. `rpc-call` may build a request anew from its
+/// changes, as for `--return`, and a repair that had lost its id there would be applied as a plain write.
 package struct Resolution: Sendable {
   package let conflict: ConflictID
   /// The changes that bring the lost write back. A dismissal has none.
@@ -17,7 +17,6 @@ package struct Resolution: Sendable {
   package let writeID: WriteID?
 
   private static let repairs = "repairs"
-  private static let asPatch = "asPatch"
   private static let writeIDMember = "writeId"
   private static let dismiss = "dismiss"
 
@@ -29,15 +28,6 @@ package struct Resolution: Sendable {
       return .object(item)
     }
     return ["changes": .array(items)]
-  }
-
-  /// The request that repairs a conflict by a patch.
-  ///
-  /// Programs that read these requests expect a conditional put. So the request shows that put, and has the patch beside it.
-  package static func repair(of conflict: ConflictID, by patch: Change, shownAs put: Change) throws -> JSON {
-    var item = try item(put, conflict)
-    item[asPatch] = try patch.patchJSON()
-    return ["changes": [.object(item)]]
   }
 
   package static func dismissal(of conflict: ConflictID, names: [JSON]) -> JSON {
@@ -71,13 +61,7 @@ extension Resolution {
       throw FormError("all changes of a repair must have the same writeId")
     }
     request["changes"] = .array(items.map(Self.plain))
-    var changes = try definition.changes(.object(request), stamp)
-    for (index, item) in items.enumerated() {
-      guard let patch = item[Self.asPatch] else { continue }
-      do { changes[index] = try Self.patch(patch, shownAs: changes[index]) } catch {
-        throw error.inside(Self.asPatch).inside("changes[\(index)]")
-      }
-    }
+    let changes = try definition.changes(.object(request), stamp)
     self.init(
       conflict: try Self.id(named), changes: changes, names: changes.map { $0.collection.name(of: $0.value) },
       writeID: try Self.writeID(writeID))
@@ -113,22 +97,7 @@ extension Resolution {
   private static func plain(_ item: JSON) -> JSON {
     guard var object = item.object else { return item }
     object[repairs] = .none
-    object[asPatch] = .none
     object[writeIDMember] = .none
     return .object(object)
-  }
-
-  /// Reads the patch that replaces a put. The two must agree, or else a person's edit of the put would be ignored.
-  private static func patch(_ json: JSON, shownAs put: Change) throws(FormError) -> Change {
-    let collection = put.collection
-    let patch = try collection.patch(json)
-    guard put.kind == .put, case .unchanged(let read) = put.condition, (try? patch.target() == put.target()) == true,
-      let patched = try? patch.patching(read), (try? collection.bytes(patched) == collection.bytes(put.value)) == true
-    else {
-      throw FormError(
-        "the repair request is inconsistent: applying \"asPatch\" to the record in \"ifUnchanged\" does not "
-          + "give the new record; if you have edited the new record, remove the field \"asPatch\"")
-    }
-    return patch
   }
 }

@@ -143,8 +143,7 @@ package struct RepairRequests {
     var spared = repair.sparedFields
     for field in stillLost.compactMap({ $0.first?.text }) where !spared.contains(field) { spared.append(field) }
     try expect(repair.patch, from: .some(present), to: .some(repair.result), mark)
-    let put = Change(restoring: .some(repair.result), over: .some(present), in: collection)
-    return (try Resolution.repair(of: mark.id, by: repair.patch, shownAs: put), spared)
+    return (try Resolution.repair(of: mark.id, by: [repair.patch]), spared)
   }
 
   /// Repeats a lost deletion, or brings a deleted record back.
