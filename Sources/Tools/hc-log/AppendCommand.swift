@@ -16,8 +16,10 @@ struct AppendCommand: ParsableCommand {
   @Flag(
     name: .customLong("text"),
     help:
-      "Read UTF-8, UTF-16 or UTF-32 text, and store each line as UTF-8, without a byte order mark or carriage return.")
+      "Read text, and store each line as UTF-8, without a byte order mark or carriage return. --encoding implies it.")
   var text = false
+
+  @OptionGroup var encoding: InputEncoding.Options
 
   @Flag(name: .customLong("whole"), help: "Append each file as a single block.")
   var whole = false
@@ -56,6 +58,9 @@ struct AppendCommand: ParsableCommand {
   var file: [String] = []
 
   func validate() throws {
+    if encoding.given != nil, records.null || records.lengthPrefixed || whole || stream {
+      throw ValidationError("--encoding cannot be combined with --null, --length-prefixed, --whole or --stream")
+    }
     if [records.null, records.lengthPrefixed, text, whole, stream].count(where: { $0 }) > 1 {
       throw ValidationError("only one of --null, --length-prefixed, --text, --whole and --stream can be given")
     }
@@ -68,7 +73,7 @@ struct AppendCommand: ParsableCommand {
 
   private var framing: RecordFraming {
     if whole { return .whole }
-    if text { return .textLines }
+    if text || encoding.given != nil { return .textLines }
     if records.null { return .nul }
     return records.lengthPrefixed ? .lengthPrefixed : .lines
   }
@@ -105,7 +110,7 @@ struct AppendCommand: ParsableCommand {
       let input: any BlockInput =
         stream
         ? try StreamBlocks(path: path, wanted: from, limit: limit.bytes)
-        : try RecordBlocks(path: path, framing: framing, limit: limit.bytes)
+        : try RecordBlocks(path: path, framing: framing, encoding: encoding.chosen, limit: limit.bytes)
       while true {
         var blocks = try input.nextBatch(maximum: batch, bytes: 4 << 20)
         if blocks.isEmpty { break }
@@ -143,8 +148,8 @@ protocol BlockInput: AnyObject {
 private final class RecordBlocks: BlockInput {
   private var records: LineRecords
 
-  init(path: String, framing: RecordFraming, limit: Int) throws(ToolError) {
-    records = try LineRecords(path: path, framing: framing, limit: limit)
+  init(path: String, framing: RecordFraming, encoding: InputEncoding, limit: Int) throws(ToolError) {
+    records = try LineRecords(path: path, framing: framing, encoding: encoding, limit: limit)
   }
 
   func nextBatch(maximum: Int, bytes: Int) throws(ToolError) -> [[UInt8]] {

@@ -31,19 +31,12 @@ package struct LineSource: ~Copyable {
   private var kept: [Line]? = []
   private var failure: ToolError?
   let dialect: TableDialect
-  /// The UTF-8 of the bytes from 128 on; empty for a text in Unicode.
-  private let upperHalf: [[UInt8]]
-  /// Whether a line has shown that the text is not in UTF-8.
-  private var isLegacy = false
-  /// What the user should know about the encoding.
-  private(set) var warning: String?
 
-  /// - Parameter reader: reads lines of text.
+  /// - Parameter reader: reads lines of text in the dialect's encoding.
   package init(
     _ reader: consuming RecordReader, name: String, dialect: TableDialect = TableDialect()
   ) {
     self.dialect = dialect
-    upperHalf = dialect.encoding.upperHalf.unicodeScalars.map { Array(String($0).utf8) }
     self.reader = reader
     self.name = name
   }
@@ -57,7 +50,7 @@ package struct LineSource: ~Copyable {
     do throws(ToolError) {
       guard let bytes = try reader.next() else { return nil }
       number += 1
-      let line = Line(number: number, bytes: decoded(bytes), lacksEnd: reader.lacksTerminator)
+      let line = Line(number: number, bytes: bytes, lacksEnd: reader.lacksTerminator)
       kept?.append(line)
       return line
     } catch {
@@ -66,20 +59,8 @@ package struct LineSource: ~Copyable {
     }
   }
 
-  /// A script names the same encoding when a later file is in Unicode, whose letters must not be converted again.
-  private mutating func decoded(_ bytes: [UInt8]) -> [UInt8] {
-    guard !upperHalf.isEmpty, bytes.contains(where: { $0 > 127 }) else { return bytes }
-    guard isLegacy || TextDecoder.invalidByte(in: bytes) != nil else {
-      warning =
-        warning ?? "--encoding is not applied to line \(number), because that line is already valid "
-        + "Unicode; conversion starts at the first line that is not"
-      return bytes
-    }
-    isLegacy = true
-    var text: [UInt8] = []
-    for byte in bytes { if byte < 128 { text.append(byte) } else { text += upperHalf[Int(byte) - 128] } }
-    return text
-  }
+  /// Ends the input unless a line is UTF-8.
+  func requireUTF8(_ line: Line) throws(ToolError) { try reader.requireUTF8(line.bytes, number: line.number) }
 
   /// Reads the row that begins with a line, and returns the further lines that it took. If the row is not well formed,
   /// the caller puts those back.

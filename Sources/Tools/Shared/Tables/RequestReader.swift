@@ -51,7 +51,7 @@ package struct RequestReader: ~Copyable {
   /// What the user should know about lines that belong to no item.
   package mutating func takeWarnings() -> [String] {
     defer { warnings = [] }
-    return source.warning.map { [$0] + warnings } ?? warnings
+    return warnings
   }
 
   /// What the user should know before the rows of a table become records. Ask after the last item.
@@ -106,7 +106,7 @@ package struct RequestReader: ~Copyable {
       form = .values(ValueSplitter(takesArrays: false))
       return
     }
-    try TableHeader.requireUnicode(first, of: source.name)
+    for line in seen { try source.requireUTF8(line) }
     let required = fields.filter(\.isRequired).map(\.name).joined(separator: ", ")
     let lack = seen.lazy.compactMap { line in
       TableReader.missing(in: line, fields: fields).map {

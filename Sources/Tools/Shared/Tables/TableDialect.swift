@@ -1,10 +1,10 @@
 package import ArgumentParser
+package import ToolKit
 
 /// What a table cannot show by itself, so that the user says it for each file.
 package struct TableDialect: Sendable {
   package struct Options: ParsableArguments {
-    @Option(help: ArgumentHelp("The character encoding of the table.", valueName: "name"))
-    package var encoding: TableEncoding?
+    @OptionGroup package var encoding: InputEncoding.Options
 
     @Flag(name: .customLong("short-rows"), help: "Accept rows that have fewer cells than the header.")
     package var hasShortRows = false
@@ -12,7 +12,7 @@ package struct TableDialect: Sendable {
     package init() {}
   }
 
-  var encoding = TableEncoding.unicode
+  package private(set) var encoding = InputEncoding.utf8
   var hasShortRows = false
   /// Whether an apostrophe before a formula is part of its cell.
   var hasExactCells = false
@@ -20,6 +20,6 @@ package struct TableDialect: Sendable {
   package init() {}
 
   package init(_ options: Options, hasExactCells: Bool = false) {
-    (encoding, hasShortRows, self.hasExactCells) = (options.encoding ?? .unicode, options.hasShortRows, hasExactCells)
+    (encoding, hasShortRows, self.hasExactCells) = (options.encoding.chosen, options.hasShortRows, hasExactCells)
   }
 }

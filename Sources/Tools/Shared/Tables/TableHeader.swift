@@ -67,13 +67,6 @@ struct TableHeader {
     ]
   }
 
-  static func requireUnicode(_ line: LineSource.Line, of source: String) throws(ToolError) {
-    guard let found = TextDecoder.invalidByte(in: line.bytes) else { return }
-    var error = ToolError.notUnicode(found.byte, "line \(line.number) of \(source)", file: source)
-    error.hints = [TableEncoding.advice]
-    throw error
-  }
-
   /// Loads overlook these differences.
   static func fieldName(_ column: String) -> String {
     if column == "__proto__" { return "proto" }

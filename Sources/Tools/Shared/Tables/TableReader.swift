@@ -31,7 +31,7 @@ final class TableReader {
 
   /// Creates a reader for a table whose header begins with a line; nil when that does not name all required members.
   ///
-  /// - Throws: when two columns name the same member.
+  /// - Throws: when the header is not UTF-8, or two columns name the same member.
   init?(header: LineSource.Line, in source: inout LineSource, fields: [RequestField]) throws(ToolError) {
     var best:
       (separator: UInt8, cells: [String], columns: [MemberName], count: Int, others: [LineSource.Line], isShort: Bool)?
@@ -54,18 +54,13 @@ final class TableReader {
       best = (separator, cells, columns, names.count, others, cells.count > row.cells.count)
     }
     guard let best else { return nil }
+    for line in [header] + best.others { try source.requireUTF8(line) }
     for _ in best.others { _ = try source.next() }
     for column in best.columns {
       guard case .repeats(let name) = column.meaning else { continue }
       throw ToolError(.usage, "line \(header.number) of \(source.name): two columns are called \(name)")
     }
     let found = best.columns.map(\.field)
-    let lacksForeignName = fields.contains { field in
-      !field.name.allSatisfy(\.isASCII) && !found.contains { $0?.name == field.name }
-    }
-    if lacksForeignName, ([header] + best.others).contains(where: { TextDecoder.invalidByte(in: $0.bytes) != nil }) {
-      warnings.append("the header is not UTF-8: the table is in another encoding (\(TableEncoding.advice))")
-    }
     if best.isShort {
       warnings.append(
         "the header has one cell fewer than the rows, so the first column is "
@@ -168,7 +163,7 @@ final class TableReader {
     if let found = TextDecoder.invalidByte(in: bytes) {
       let cut = lines.contains(where: \.lacksEnd) ? ", or was cut off" : ""
       throw FormError(
-        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding (\(TableEncoding.advice))\(cut)"
+        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding (\(InputEncoding.advice()))\(cut)"
       )
     }
     // A crash, or a download into a file of its final size, leaves zeros where the text stops.

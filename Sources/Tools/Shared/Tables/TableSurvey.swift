@@ -21,12 +21,6 @@ package struct TableSurvey {
   package init(_ lines: consuming LineSource, _ options: SurveyOptions) throws(ToolError) {
     (self.options, source) = (options, lines.name)
     let header = try TableHeader.find(in: &lines)
-    if header?.cells.contains(where: { $0.contains("\u{fffd}") }) == true {
-      for _ in 0..<2 * RequestReader.titleLineLimit {
-        if let line = try lines.next() { try TableHeader.requireUnicode(line, of: source) }
-      }
-      lines.restart()
-    }
     var reader = RequestReader(lines, fields: try fields(header?.cells ?? []))
     var keys: Set<Int> = []
     let wantedKey = options.key.map(TableHeader.fieldName)

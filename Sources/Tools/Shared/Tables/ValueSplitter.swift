@@ -117,7 +117,7 @@ struct ValueSplitter {
   private static func cause(_ error: JSONError, _ text: [UInt8]) -> String {
     if let found = TextDecoder.invalidByte(in: text) {
       return
-        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the text is in another encoding (\(TableEncoding.advice))"
+        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the text is in another encoding (\(InputEncoding.advice()))"
     }
     let place = text.dropFirst(error.offset).prefix(3)
     if place.starts(with: [0xe2, 0x80]), let last = place.last, 0x98...0x9f ~= last {

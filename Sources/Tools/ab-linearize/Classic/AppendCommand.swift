@@ -29,8 +29,10 @@ struct AppendCommand: ParsableCommand {
   @Flag(name: .customLong("batch"), help: "Append all values as one batch.")
   var batch = false
 
-  @Flag(name: .customLong("text"), help: "Read the lines as UTF-8, UTF-16 or UTF-32 text, and store them as UTF-8.")
+  @Flag(name: .customLong("text"), help: "Read the lines as text, and store them as UTF-8. --encoding implies it.")
   var text = false
+
+  @OptionGroup var encoding: InputEncoding.Options
 
   @Flag(name: .customLong("create"), help: "Create the input log if it does not exist.")
   var create = false
@@ -39,6 +41,9 @@ struct AppendCommand: ParsableCommand {
   var value: [String] = []
 
   func validate() throws {
+    if encoding.given != nil, !value.isEmpty {
+      throw ValidationError("--encoding is for standard input, so it cannot be combined with values as arguments")
+    }
     if inputs.sources.isPiped {
       throw ValidationError("append cannot be used with --stdin or --archive, because it writes to a log in a store")
     }
@@ -123,7 +128,9 @@ struct AppendCommand: ParsableCommand {
       let values = value.map { Array($0.utf8) }
       return try body(batch ? [values] : values.map { [$0] })
     }
-    var reader = try LineRecords(path: "-", framing: text ? .textLines : .lines, limit: Hypercore.maximumBlockSize)
+    var reader = try LineRecords(
+      path: "-", framing: text || encoding.given != nil ? .textLines : .lines, encoding: encoding.chosen,
+      limit: Hypercore.maximumBlockSize)
     var all: [[UInt8]] = []
     while true {
       let values = try reader.nextBatch(maximum: 1000, bytes: 4 << 20)

@@ -19,8 +19,9 @@ struct TableOptions: ParsableArguments {
   var source: String { file == "-" ? "standard input" : file }
 
   func survey() throws -> TableSurvey {
-    let survey = try TableSurvey(
-      LineSource(RecordReader(path: file, framing: .textLines), name: source, dialect: TableDialect(dialect)), columns)
+    let dialect = TableDialect(dialect)
+    let lines = try RecordReader(path: file, framing: .textLines, encoding: dialect.encoding)
+    let survey = try TableSurvey(LineSource(lines, name: source, dialect: dialect), columns)
     survey.warnings.forEach(Messages.warning)
     return survey
   }

@@ -156,8 +156,11 @@ struct RPCCallTool: ToolCommand {
       throw ValidationError("--raw cannot be combined with --schema, --request or --response")
     }
     if keepGoing || check, !isBatch { throw ValidationError("--keep-going and --check need --batch") }
-    if dialect.encoding != nil || dialect.hasShortRows, !isBatch {
-      throw ValidationError("--encoding and --short-rows need --batch")
+    if dialect.hasShortRows, !isBatch { throw ValidationError("--short-rows needs --batch") }
+    if dialect.encoding.given != nil, raw || json != nil && !isBatch || list.isGiven {
+      throw ValidationError(
+        "--encoding is for requests on standard input, so it cannot be combined with --raw, a request argument "
+          + "or query options")
     }
     if list.list.isExact, !isBatch, !list.list.csv { throw ValidationError("--exact needs --csv or --batch") }
     if write.isAtomic, !isBatch || keepGoing {
@@ -209,14 +212,15 @@ struct RPCCallTool: ToolCommand {
     if raw { return try RawCall(settings: callSettings(once), force: binary).run() }
     let method = method ?? ""
     let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
-    let single = try SingleRequest(method, argument: isBatch ? nil : json)
+    let dialect = TableDialect(dialect, hasExactCells: list.list.isExact)
+    let single = try SingleRequest(method, argument: isBatch ? nil : json, dialect: dialect)
     let lookup = try MethodLookup(
       check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),
       hasRequest: isBatch || json != nil && !list.isGiven,
       rewritesKeys: output.hex)
     if list.isGiven { return try ListCall(lookup: lookup, asked: list, options: output).run(json) }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
-    let input = RequestInput(lookup.coding, dialect: TableDialect(dialect, hasExactCells: list.list.isExact))
+    let input = RequestInput(lookup.coding, dialect: dialect)
     if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run(input) }
     if write.isAtomic { return try AtomicWrite.run(input, lookup, options: output) }
     return try BatchCalls(lookup: lookup, options: output, showsProgress: progress, keepsGoing: keepGoing).run(input)

@@ -22,7 +22,7 @@ final class RequestInput: @unchecked Sendable {
   /// The memory for checked requests, in bytes. A larger file is read twice.
   private static let maximumCheckedSize = 64 << 20
 
-  init(_ coding: any MethodCoding, dialect: TableDialect = TableDialect()) {
+  init(_ coding: any MethodCoding, dialect: TableDialect) {
     _ = StandardInput.fileStart
     Messages.awaitTyping()
     (self.coding, self.dialect, lacking) = (coding, dialect, LackingFields(coding))
@@ -33,7 +33,8 @@ final class RequestInput: @unchecked Sendable {
     for coding: any MethodCoding, _ dialect: TableDialect
   ) -> RequestReader {
     let lines = RecordReader(
-      descriptor: 0, name: StandardInput.name, framing: .textLines, limit: 2 * CallRequest.maximumSize)
+      descriptor: 0, name: StandardInput.name, framing: .textLines, encoding: dialect.encoding,
+      limit: 2 * CallRequest.maximumSize)
     return RequestReader(
       LineSource(lines, name: StandardInput.name, dialect: dialect),
       fields: coding.requestFields)

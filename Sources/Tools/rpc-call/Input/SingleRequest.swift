@@ -11,14 +11,15 @@ import ToolKit
 /// at a file that nobody has begun to read, and leaves it unread.
 struct SingleRequest {
   private let method: String
+  private let dialect: TableDialect
   private var argument: JSON?
   private var input: RequestInput?
   private var warning: String?
 
   static let quotingHint = #"a request is a JSON object in single quotes, such as '{"FIELD":"VALUE"}'"#
 
-  init(_ method: String, argument: String?) throws(ToolError) {
-    self.method = method
+  init(_ method: String, argument: String?, dialect: TableDialect) throws(ToolError) {
+    (self.method, self.dialect) = (method, dialect)
     guard let argument else { return }
     do { self.argument = .some(try JSON(parsingExactly: Array(argument.utf8))) } catch {
       // A shell takes the double quotes out of JSON that is not in single quotes.
@@ -42,10 +43,7 @@ struct SingleRequest {
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
-    var reader = RecordReader(descriptor: 0, name: StandardInput.name, framing: .text, limit: 1 << 16)
-    guard let text = try? reader.next(), text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else {
-      return try encode(.none, coding)
-    }
+    guard let text = try objectInFile() else { return try encode(.none, coding) }
     if let json = try? JSON(parsingExactly: text), EntryQuery.isNeeded(method, json),
       (try? EntryQuery.request(json)) != nil
     {
@@ -58,6 +56,22 @@ struct SingleRequest {
     }
   }
 
+  /// The text of the file on standard input, if it is small and begins like a JSON object, or the user has named its encoding.
+  ///
+  /// - Throws: if such a file is in another encoding. The call would otherwise be made without its request.
+  private func objectInFile() throws(ToolError) -> [UInt8]? {
+    if dialect.encoding == .utf8 {
+      var file = RecordReader(descriptor: 0, name: StandardInput.name, framing: .whole, limit: 1 << 16)
+      let bytesOfMarks: [UInt8] = [0xef, 0xbb, 0xbf, 0xfe, 0xff]
+      guard let bytes = try? file.next(),
+        bytes.first(where: { $0 > 0x20 && !bytesOfMarks.contains($0) }) == UInt8(ascii: "{")
+      else { return nil }
+      lseek(0, 0, SEEK_SET)
+    }
+    var reader = RecordReader(descriptor: 0, name: StandardInput.name, framing: .text, encoding: dialect.encoding)
+    return try reader.next()
+  }
+
   func tellLacking(_ runner: CallRunner) throws { try input?.tellLacking { runner } }
 
   /// Gives the warnings of the last reading.
@@ -68,7 +82,7 @@ struct SingleRequest {
 
   /// The only request on standard input; nil when there is none.
   private mutating func read(_ coding: any MethodCoding) throws(ToolError) -> JSON? {
-    let input = input ?? RequestInput(coding)
+    let input = input ?? RequestInput(coding, dialect: dialect)
     self.input = input
     input.restart(coding)
     var request = JSON?.none

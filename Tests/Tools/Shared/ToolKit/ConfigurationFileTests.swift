@@ -44,7 +44,7 @@ import Testing
     let folder = TemporaryDirectory()
     let path = try folder.write("config", Array("sync = full\nstore = /srv/gr".utf8) + [0xf6, 0xdf])
     let error = #expect(throws: ToolError.self) { try ConfigurationFile(path: path) }
-    #expect(error?.message.contains("config:2: the byte 0xf6 is not UTF-8") == true)
+    #expect(error?.message.hasPrefix("line 2 of \(path): the byte 0xf6 is not UTF-8") == true)
   }
 
   @Test(arguments: [

@@ -174,6 +174,7 @@ package struct OptionList: Equatable {
       number += 1
       let line = String(decoding: bytes, as: UTF8.self).trimmed
       if line.isEmpty || line.hasPrefix("#") { continue }
+      try reader.requireUTF8(bytes, number: number)
       let name = line.prefix { !$0.isWhitespace && $0 != "=" }
       var value: String? = String(line[name.endIndex...].dropFirst().trimmed)
       if let text = value, !Self.isPlain(text) { value = text.isEmpty ? "" : (try? JSON(parsing: text))?.string }

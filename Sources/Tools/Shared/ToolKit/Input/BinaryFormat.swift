@@ -1,5 +1,5 @@
 /// A kind of file that people give where text is expected, known by its first bytes.
-struct BinaryFormat: Sendable {
+struct BinaryFormat: Equatable, Sendable {
   let signature: [UInt8]
   /// What such a file is, after "it is".
   let name: String

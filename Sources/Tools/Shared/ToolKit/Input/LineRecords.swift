@@ -9,9 +9,9 @@ public struct LineRecords: ~Copyable {
   private let framing: RecordFraming
 
   /// Records of the file at `path`; `-` is standard input.
-  public init(path: String, framing: RecordFraming, limit: Int) throws(ToolError) {
+  package init(path: String, framing: RecordFraming, encoding: InputEncoding, limit: Int) throws(ToolError) {
     // First, since Swift 6.2 would release the other fields twice after an error.
-    reader = try RecordReader(path: path, framing: framing, limit: limit)
+    reader = try RecordReader(path: path, framing: framing, encoding: encoding, limit: limit)
     name = path == "-" ? "standard input" : path
     self.framing = framing
   }
@@ -22,10 +22,7 @@ public struct LineRecords: ~Copyable {
     switch framing {
     case .lines: if count == 0, let first = records.first { try examine(first) }
     case .textLines:
-      for (place, record) in records.enumerated() {
-        guard let found = TextDecoder.invalidByte(in: record) else { continue }
-        throw .notUnicode(found.byte, "\(name):\(count + UInt64(place) + 1)", file: name)
-      }
+      for (place, record) in records.enumerated() { try reader.requireUTF8(record, number: Int(count) + place + 1) }
     default: break
     }
     return records
@@ -35,7 +32,7 @@ public struct LineRecords: ~Copyable {
     if first.starts(with: [0xff, 0xfe]) || first.starts(with: [0xfe, 0xff]) {
       throw ToolError(
         .usage, "\(name) is UTF-16 text, which cannot be split into lines as raw bytes",
-        hint: "pass --text to decode it")
+        hint: "pass --encoding utf-16 to decode it")
     }
     if first.last == 0x0d {
       Messages.warning("the lines of \(name) end with CR LF, and the CR is kept; --text removes it")

@@ -9,9 +9,8 @@ public enum RecordFraming: Sendable, Hashable {
   case lengthPrefixed
   /// The whole stream is one record.
   case whole
-  /// Lines of text in UTF-8, UTF-16 or UTF-32, with or without a byte order mark, ended by LF, CR LF or CR. The records
-  /// are UTF-8.
+  /// Lines of text, ended by LF, CR LF or CR, as ``TextDecoder`` converts them. The caller checks that a line is UTF-8.
   case textLines
-  /// A whole text in any of these encodings, as one record in UTF-8. Invalid UTF-8 is refused.
+  /// A whole text, converted likewise, as one record. Invalid UTF-8 is refused.
   case text
 }

@@ -14,46 +14,55 @@ public struct RecordReader: ~Copyable {
   private var start = 0
   private var end = 0
   private var atEnd = false
+  private let encoding: InputEncoding?
   /// Set when the records are text.
   private var decoder: TextDecoder?
   /// Bytes of a text before decoding.
   private var rawText: [UInt8] = []
+  /// Whether the text may still turn out to be UTF-8, although the user has named another encoding.
+  private var mayBeUTF8: Bool
   public private(set) var count: UInt64 = 0
   /// Whether the stream has ended within the last record that was returned, before its terminator.
   package private(set) var lacksTerminator = false
 
   /// Reads records from the file at `path`; `-` is standard input.
   ///
+  /// - Parameter encoding: that of a text; nil if the command has no `--encoding` for this file, which is then UTF-8.
   /// - Parameter isReplaceable: whether this tool may replace the file later, for example because it stores the tool's
   ///   state.
-  public init(
-    path: String, framing: RecordFraming, limit: Int = defaultLimit, isReplaceable: Bool = false
+  package init(
+    path: String, framing: RecordFraming, encoding: InputEncoding? = nil, limit: Int = defaultLimit,
+    isReplaceable: Bool = false
   ) throws(ToolError) {
     if path == "-" {
       Messages.awaitTyping()
-      self.init(descriptor: 0, name: "standard input", framing: framing, limit: limit, closes: false)
+      self.init(
+        descriptor: 0, name: "standard input", framing: framing, encoding: encoding, limit: limit, closes: false)
       return
     }
     if !isReplaceable { try OutputGuard.willRead(path) }
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     if descriptor < 0 { throw .system("cannot open \(path)", errno) }
-    self.init(descriptor: descriptor, name: path, framing: framing, limit: limit, closes: true)
+    self.init(descriptor: descriptor, name: path, framing: framing, encoding: encoding, limit: limit, closes: true)
   }
 
   /// Reads records from an open descriptor; messages call it `name`.
   ///
   /// - Parameter limit: the largest record in bytes.
-  public init(
-    descriptor: Int32, name: String, framing: RecordFraming, limit: Int = defaultLimit, closes: Bool = false
+  package init(
+    descriptor: Int32, name: String, framing: RecordFraming, encoding: InputEncoding? = nil, limit: Int = defaultLimit,
+    closes: Bool = false
   ) {
     self.descriptor = descriptor
     self.name = name
     self.framing = framing
+    self.encoding = encoding
+    mayBeUTF8 = encoding != nil && encoding != .utf8
     self.limit = limit
     self.closes = closes
     buffer = [UInt8](repeating: 0, count: 1 << 16)
     if framing == .text || framing == .textLines {
-      decoder = TextDecoder()
+      decoder = TextDecoder(encoding ?? .utf8)
       rawText = [UInt8](repeating: 0, count: 1 << 16)
     }
   }
@@ -73,11 +82,17 @@ public struct RecordReader: ~Copyable {
     case .text:
       record = try whole()
       if let record, let found = TextDecoder.invalidByte(in: record) {
-        throw .notUnicode(found.byte, "\(name):\(found.line)", file: name)
+        throw TextFault.invalidByte(found.byte).error(line: found.line, of: name, in: encoding)
       }
     }
     if record != nil { count += 1 }
     return record
+  }
+
+  /// Throws unless a line of this text is UTF-8.
+  package func requireUTF8(_ line: [UInt8], number: Int) throws(ToolError) {
+    guard let found = TextDecoder.invalidByte(in: line) else { return }
+    throw TextFault.invalidByte(found.byte).error(line: number, of: name, in: encoding)
   }
 
   /// The records that can be read without waiting: at least one unless the stream ended, and at most `maximum` records
@@ -213,11 +228,13 @@ public struct RecordReader: ~Copyable {
         rawText.withUnsafeMutableBytes { read(descriptor, $0.baseAddress, $0.count) }
       }
       atEnd = count == 0
-      do throws(TextDecoder.Failure) {
-        try decoder?.decode(rawText[..<count], isLast: atEnd, into: &text)
+      do throws(TextFault) {
+        try decoder?.decode(rawText[..<count], isLast: atEnd, to: &text)
       } catch {
-        throw ToolError(.usage, "\(name) is not text: \(error.reason)", hint: error.hint)
+        let line = Int(self.count) + 1 + (buffer[start..<end] + text).count { $0 == 0x0a }
+        throw error.error(line: line, of: name, in: encoding)
       }
+      if mayBeUTF8 { warnIfUTF8(rawText[..<count]) }
     }
     if text.isEmpty { return false }
     if buffer.count - end < text.count {
@@ -227,14 +244,14 @@ public struct RecordReader: ~Copyable {
     end += text.count
     return true
   }
-}
 
-extension ToolError {
-  /// The error for a text in a legacy encoding, which we cannot recognise.
-  public static func notUnicode(_ byte: UInt8, _ place: String, file: String) -> ToolError {
-    ToolError(
-      .usage, "\(place): the byte 0x\(String(byte, radix: 16)) is not UTF-8: the text is in another encoding",
-      hint:
-        "save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 \(file == "standard input" ? "FILE" : file)")
+  /// Most bytes are valid in a code page, so a script that names one would silently garble a file in UTF-8. The first
+  /// piece with more than ASCII tells. It proves nothing, so the user's choice holds.
+  private mutating func warnIfUTF8(_ piece: ArraySlice<UInt8>) {
+    let lines = piece[..<(piece.lastIndex(of: 0x0a) ?? piece.endIndex)]
+    guard lines.contains(where: { $0 >= 0x80 }) else { return }
+    mayBeUTF8 = false
+    guard let encoding, String(validating: lines, as: UTF8.self) != nil else { return }
+    Messages.warning("\(name) is read as \(encoding.name), but looks like UTF-8; if it is, leave out --encoding")
   }
 }

@@ -1,119 +1,129 @@
+import Glibc
+
 /// Converts text to UTF-8 without a byte order mark and with LF line ends, piece by piece.
 ///
-/// A byte order mark tells UTF-8, UTF-16 and UTF-32 apart. Without one, NUL bytes next to ASCII letters do, since UTF-8
-/// text has no NUL bytes. A ``BinaryFormat`` is refused. Anything else passes unchanged; ``invalidByte(in:)`` finds legacy
-/// encodings.
-public struct TextDecoder {
-  struct Failure: Error {
-    /// The reason, as the end of a sentence.
-    var reason: String
-    var hint = "save it as UTF-8"
-  }
-
-  private enum Encoding: Equatable {
-    case utf8
-    /// UTF-16 or UTF-32, with code units of `width` bytes.
-    case wide(width: Int, isBigEndian: Bool)
-  }
-
-  private var encoding: Encoding?
-  /// Bytes of an incomplete code unit, or of a beginning that does not tell the encoding yet.
-  private var pending: [UInt8] = []
-  /// The first half of a surrogate pair.
-  private var high: UInt32?
+/// The encoding is UTF-8 unless the user has named another; the decoder never chooses one. It refuses what would
+/// otherwise pass as valid and be misread: a ``BinaryFormat``, the byte order mark of another encoding, and UTF-16 or
+/// UTF-32 without a mark. Other bytes of UTF-8 pass unchecked, so that a reader can refuse a single line with
+/// ``invalidByte(in:)``.
+package struct TextDecoder {
+  private let encoding: InputEncoding
+  /// Nil for UTF-8.
+  private var converter: CharacterConverter?
+  /// The first bytes, until they are enough to tell a mark or a binary format; nil afterwards.
+  private var beginning: [UInt8]? = []
+  /// The last byte so far, after line ends were converted.
+  private var last: UInt8?
+  private var isInFirstLine = true
   /// Whether the text so far ends with a carriage return; a line feed after it is part of the same line end.
   private var endsWithReturn = false
 
-  /// Decodes a piece of the text and appends it to `output`; `isLast` marks the last piece.
-  mutating func decode(_ bytes: ArraySlice<UInt8>, isLast: Bool, into output: inout [UInt8]) throws(Failure) {
-    let start = output.count
-    try decodeLetters(bytes, isLast: isLast, into: &output)
-    guard endsWithReturn || output[start...].contains(0x0d) else { return }
-    var end = start
-    for position in start..<output.count {
-      let byte = output[position]
+  /// The marks of UTF-32 come first, since one of them begins like a mark of UTF-16.
+  private static let marks: [(bytes: [UInt8], encoding: String)] = [
+    ([0xff, 0xfe, 0, 0], "UTF-32"), ([0, 0, 0xfe, 0xff], "UTF-32"), ([0xff, 0xfe], "UTF-16"), ([0xfe, 0xff], "UTF-16"),
+    (ownMark, "UTF-8"),
+  ]
+  private static let ownMark: [UInt8] = [0xef, 0xbb, 0xbf]
+  /// U+0A00, which is no character, but a line feed of UTF-16 whose two bytes were swapped.
+  private static let swappedLineFeed: [UInt8] = [0xe0, 0xa8, 0x80]
+
+  init(_ encoding: InputEncoding = .utf8) { self.encoding = encoding }
+
+  /// Decodes the next piece of the text; `isLast` marks the last piece.
+  ///
+  /// - Parameter text: receives the result. After a fault, it holds what comes before the fault.
+  mutating func decode(_ bytes: ArraySlice<UInt8>, isLast: Bool, to text: inout [UInt8]) throws(TextFault) {
+    text.removeAll(keepingCapacity: true)
+    var piece = bytes
+    if var start = beginning {
+      start += bytes
+      beginning = start
+      guard isLast || !Self.mayBecomeSignature(start) else { return }
+      try begin(with: start)
+      (beginning, piece) = (nil, start[...])
+    }
+    var fault: TextFault?
+    if let converter {
+      do { try converter.convert(piece, isLast: isLast, into: &text) } catch { fault = error }
+      if let position = Self.find(Self.swappedLineFeed, in: text) {
+        text.removeSubrange(position...)
+        fault = .swappedBytes
+      }
+    } else {
+      text += piece
+    }
+    if last == nil, text.starts(with: Self.ownMark) { text.removeFirst(Self.ownMark.count) }
+    convertLineEnds(&text)
+    try refuseWideText(&text)
+    if let fault { throw fault }
+  }
+
+  private static func mayBecomeSignature(_ start: [UInt8]) -> Bool {
+    (marks.map(\.bytes) + BinaryFormat.all.map(\.signature)).contains {
+      start.count < $0.count && $0.starts(with: start)
+    }
+  }
+
+  private mutating func begin(with start: [UInt8]) throws(TextFault) {
+    if let format = BinaryFormat.all.first(where: { start.starts(with: $0.signature) }) { throw .binary(format) }
+    if encoding != .utf8 {
+      converter = CharacterConverter(from: encoding)
+      guard converter != nil else { throw .noConverter }
+    }
+    guard let mark = Self.marks.first(where: { start.starts(with: $0.bytes) }) else { return }
+    // An encoding either uses its own mark up, or reads it as U+FEFF.
+    var reading: [UInt8] = []
+    let isValid: Bool
+    if encoding == .utf8 {
+      (reading, isValid) = (mark.bytes, true)
+    } else {
+      isValid = (try? CharacterConverter(from: encoding)?.convert(mark.bytes[...], isLast: true, into: &reading)) != nil
+    }
+    guard isValid, reading.isEmpty || reading == Self.ownMark else { throw .foreignMark(mark.encoding) }
+  }
+
+  private mutating func convertLineEnds(_ text: inout [UInt8]) {
+    guard endsWithReturn || Self.find([0x0d], in: text) != nil else { return }
+    var end = 0
+    for position in text.indices {
+      let byte = text[position]
       defer { endsWithReturn = byte == 0x0d }
       if byte == 0x0a, endsWithReturn { continue }
-      output[end] = byte == 0x0d ? 0x0a : byte
+      text[end] = byte == 0x0d ? 0x0a : byte
       end += 1
     }
-    output.removeLast(output.count - end)
+    text.removeLast(text.count - end)
   }
 
-  private mutating func decodeLetters(
-    _ bytes: ArraySlice<UInt8>, isLast: Bool, into output: inout [UInt8]
-  ) throws(Failure) {
-    if encoding == .utf8 { return output.append(contentsOf: bytes) }
-    pending.append(contentsOf: bytes)
-    if encoding == nil {
-      for format in BinaryFormat.all {
-        if pending.starts(with: format.signature) { throw Failure(reason: "it is \(format.name)", hint: format.hint) }
-        if !isLast, format.signature.starts(with: pending) { return }
+  /// UTF-16 and UTF-32 can consist of valid UTF-8, but have NUL bytes beside each ASCII character. So a NUL in the first
+  /// line or next to a line end is refused. Elsewhere it is data, which an exported table may contain.
+  private mutating func refuseWideText(_ text: inout [UInt8]) throws(TextFault) {
+    guard isInFirstLine || last == 0 || Self.find([0], in: text) != nil else { return last = text.last ?? last }
+    for (position, byte) in text.enumerated() {
+      if byte == 0 ? isInFirstLine || last == 0x0a : byte == 0x0a && last == 0 {
+        text.removeSubrange(position...)
+        throw .nul
       }
-      guard let (found, markLength) = Self.detect(pending, isLast: isLast) else { return }
-      encoding = found
-      pending.removeFirst(markLength)
+      if byte == 0x0a { isInFirstLine = false }
+      last = byte
     }
-    guard case .wide(let width, let isBigEndian)? = encoding else {
-      output.append(contentsOf: pending)
-      pending = []
-      return
-    }
-    var start = 0
-    while start + width <= pending.count {
-      var unit: UInt32 = 0
-      for place in 0..<width { unit = unit << 8 | UInt32(pending[start + (isBigEndian ? place : width - 1 - place)]) }
-      start += width
-      try append(unit, to: &output)
-    }
-    pending.removeFirst(start)
-    if isLast, !pending.isEmpty || high != nil { throw Failure(reason: "it ends in the middle of a character") }
   }
 
-  private mutating func append(_ unit: UInt32, to output: inout [UInt8]) throws(Failure) {
-    var value = unit
-    if let first = high {
-      guard 0xdc00...0xdfff ~= unit else { throw Failure(reason: "it contains an unpaired UTF-16 surrogate") }
-      value = 0x10000 + (first - 0xd800) << 10 + (unit - 0xdc00)
-      high = nil
-    } else if 0xd800...0xdbff ~= unit {
-      high = unit
-      return
+  private static func find(_ bytes: [UInt8], in text: [UInt8]) -> Int? {
+    text.withUnsafeBytes { all in
+      guard let base = all.baseAddress else { return nil }
+      var start = 0
+      while let hit = memchr(base + start, Int32(bytes[0]), all.count - start) {
+        let position = UnsafeRawPointer(hit) - base
+        if all[position...].starts(with: bytes) { return position }
+        start = position + 1
+      }
+      return nil
     }
-    guard let scalar = Unicode.Scalar(value) else {
-      throw Failure(reason: "it contains the invalid code point 0x\(String(value, radix: 16))")
-    }
-    output.append(contentsOf: UTF8.encode(scalar).unsafelyUnwrapped)
-  }
-
-  /// The encoding of a text that begins with `start`, and the length of its byte order mark; nil when more bytes could
-  /// change the answer.
-  private static func detect(_ start: [UInt8], isLast: Bool) -> (Encoding, markLength: Int)? {
-    let marks: [([UInt8], Encoding)] = [
-      ([0xff, 0xfe, 0, 0], .wide(width: 4, isBigEndian: false)),
-      ([0, 0, 0xfe, 0xff], .wide(width: 4, isBigEndian: true)),
-      ([0xff, 0xfe], .wide(width: 2, isBigEndian: false)), ([0xfe, 0xff], .wide(width: 2, isBigEndian: true)),
-      ([0xef, 0xbb, 0xbf], .utf8),
-    ]
-    for (mark, encoding) in marks {
-      if start.starts(with: mark) { return (encoding, mark.count) }
-      if !isLast, start.count < mark.count, mark.starts(with: start) { return nil }
-    }
-    // Input for tools begins with ASCII: a brace, a letter, a number sign.
-    let zeros = start.prefix(4).map { $0 == 0 }
-    switch zeros {
-    case [false, true, true, true]: return (.wide(width: 4, isBigEndian: false), 0)
-    case [true, true, true, false]: return (.wide(width: 4, isBigEndian: true), 0)
-    default: break
-    }
-    if !isLast, start.count < 2 || start.count < 4 && zeros.contains(true) { return nil }
-    if zeros.starts(with: [false, true]) { return (.wide(width: 2, isBigEndian: false), 0) }
-    if zeros.starts(with: [true, false]) { return (.wide(width: 2, isBigEndian: true), 0) }
-    return (.utf8, 0)
   }
 
   /// The first byte that is not valid UTF-8, as in a legacy encoding, and its line number from 1.
-  public static func invalidByte(in text: [UInt8]) -> (byte: UInt8, line: Int)? {
+  package static func invalidByte(in text: [UInt8]) -> (byte: UInt8, line: Int)? {
     if text.withUnsafeBufferPointer({ String(validating: $0, as: UTF8.self) }) != nil { return nil }
     var position = 0
     var line = 1

@@ -1,8 +1,8 @@
 public import ByteCoding
 import HypercoreCrypto
 
-/// A file with the encryption key of a base: 64 hex digits, 52 characters of z-base-32, or 32 raw bytes. Text may have
-/// any encoding and line ending that editors produce.
+/// A file with the encryption key of a base: 64 hex digits, 52 characters of z-base-32, or 32 raw bytes. Text is UTF-8,
+/// and may have a byte order mark and any line ending.
 public enum EncryptionKeyFile {
   /// Reads the key from a file.
   ///
@@ -13,12 +13,14 @@ public enum EncryptionKeyFile {
     if let key = Fixed32(bytes) { return key }
     var text: [UInt8] = []
     var decoder = TextDecoder()
-    guard (try? decoder.decode(bytes[...], isLast: true, into: &text)) != nil,
+    guard (try? decoder.decode(bytes[...], isLast: true, to: &text)) != nil,
       let key = try? KeyIdentifier.decode(String(String(decoding: text, as: UTF8.self).trimmed))
     else {
+      let conversion = "if the file is text in UTF-16, convert it: iconv -f utf-16 -t utf-8 \(path)"
       throw ToolError(
         .usage, "\(path) holds no encryption key",
-        hint: "a key is 64 hex digits, 52 characters of z-base-32, or 32 bytes")
+        hints: ["a key is 64 hex digits, 52 characters of z-base-32, or 32 bytes"]
+          + (bytes.contains(0) ? [conversion] : []))
     }
     return key
   }
