@@ -26,6 +26,8 @@ FROM ${BASE_IMAGE}
 # A new volume gets the owner of the folder on which it is mounted.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/* \
   && echo 'hypertools:*:9737:9737::/data:/bin/sh' >>/etc/passwd && install -d -o 9737 -g 9737 /data /backups
+# --encoding loads glibc's conversion tables, which libc6 brings. A base image that was stripped of them stops the build.
+RUN iconv -f CP932 -t UTF-8 /dev/null
 COPY --from=installed /installed /usr/local
 ENV HOME=/data HYPERTOOLS_STORE=/data/store
 USER 9737:9737
