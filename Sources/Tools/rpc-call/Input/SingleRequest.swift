@@ -43,7 +43,13 @@ struct SingleRequest {
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
-    guard let text = try objectInFile() else { return try encode(.none, coding) }
+    var found: [UInt8]?
+    do { found = try objectInFile() } catch {
+      // Without its request, a list would lack its filter. A method without fields, such as status, misses nothing.
+      guard coding.requestFields?.isEmpty ?? true else { throw error }
+      warning = "standard input is ignored: \(error)"
+    }
+    guard let text = found else { return try encode(.none, coding) }
     if let json = try? JSON(parsingExactly: text), EntryQuery.isNeeded(method, json),
       (try? EntryQuery.request(json)) != nil
     {
@@ -58,7 +64,7 @@ struct SingleRequest {
 
   /// The text of the file on standard input, if it is small and begins like a JSON object, or the user has named its encoding.
   ///
-  /// - Throws: if such a file is in another encoding. The call would otherwise be made without its request.
+  /// - Throws: if such a file is in another encoding.
   private func objectInFile() throws(ToolError) -> [UInt8]? {
     if dialect.encoding == .utf8 {
       var file = RecordReader(descriptor: 0, name: StandardInput.name, framing: .whole, limit: 1 << 16)
