@@ -2,7 +2,7 @@ import Autobase
 package import ByteCoding
 package import Definitions
 import HypercoreCrypto
-package import Registry
+import Registry
 
 /// The one way by which operations get into a node's log. It refuses those that a member may not know: programs other than
 /// ours crash on them, and again after each start, since they stay in the logs (ADR 22).

@@ -4,7 +4,7 @@ public import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
-public import Registry
+import Registry
 public import Replication
 
 /// Runs a node as a member of a cluster: connects the base, the replication of its logs, and time.
