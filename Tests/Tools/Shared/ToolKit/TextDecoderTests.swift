@@ -74,7 +74,7 @@ import Testing
   }
 
   @Test(arguments: sizes) func aNulWithinALaterLineIsData(size: Int) throws {
-    #expect(try decode(Array("id,text\n1,a\0b\n".utf8), by: size) == "id,text\n1,a\0b\n")
+    #expect(try decode(Array("id,text\n1,a\0b\0\n".utf8), by: size) == "id,text\n1,a\0b\0\n")
   }
 
   @Test func anEncodingThatContradictsTheTextIsRefused() {

@@ -12,7 +12,7 @@ package struct TextDecoder {
   private var converter: CharacterConverter?
   /// The first bytes, until they are enough to tell a mark or a binary format; nil afterwards.
   private var beginning: [UInt8]? = []
-  /// The last byte so far, after line ends were converted.
+  /// The last byte of UTF-8 so far.
   private var last: UInt8?
   private var isInFirstLine = true
   /// Whether the text so far ends with a carriage return; a line feed after it is part of the same line end.
@@ -53,8 +53,11 @@ package struct TextDecoder {
       text += piece
     }
     if last == nil, text.starts(with: Self.ownMark) { text.removeFirst(Self.ownMark.count) }
+    if let position = nulOfWideText(in: text) {
+      text.removeSubrange(position...)
+      fault = .nul
+    }
     convertLineEnds(&text)
-    try refuseWideText(&text)
     if let fault { throw fault }
   }
 
@@ -95,18 +98,17 @@ package struct TextDecoder {
     text.removeLast(text.count - end)
   }
 
-  /// UTF-16 and UTF-32 can consist of valid UTF-8, but have NUL bytes beside each ASCII character. So a NUL in the first
-  /// line or next to a line end is refused. Elsewhere it is data, which an exported table may contain.
-  private mutating func refuseWideText(_ text: inout [UInt8]) throws(TextFault) {
-    guard isInFirstLine || last == 0 || Self.find([0], in: text) != nil else { return last = text.last ?? last }
+  /// UTF-16 and UTF-32 can consist of valid UTF-8, but have NUL bytes beside each ASCII character. So a NUL before the
+  /// first line feed, or right after any, is refused. Elsewhere it is data, which an exported table may contain.
+  private mutating func nulOfWideText(in text: [UInt8]) -> Int? {
+    defer { last = text.last ?? last }
+    guard isInFirstLine || Self.find([0], in: text) != nil else { return nil }
     for (position, byte) in text.enumerated() {
-      if byte == 0 ? isInFirstLine || last == 0x0a : byte == 0x0a && last == 0 {
-        text.removeSubrange(position...)
-        throw .nul
-      }
+      if byte == 0, isInFirstLine || last == 0x0a { return position }
       if byte == 0x0a { isInFirstLine = false }
       last = byte
     }
+    return nil
   }
 
   private static func find(_ bytes: [UInt8], in text: [UInt8]) -> Int? {
