@@ -1,8 +1,7 @@
-"""Each check on small histories: one that keeps its promise, and those that break it. And what a run expects of an old node."""
+"""Each check on small histories: one that keeps its promise, and those that break it. And the course of an upgrade."""
 
 import json
 import os
-import shlex
 import shutil
 import unittest
 from pathlib import Path
@@ -11,14 +10,14 @@ from tempfile import mkdtemp
 from typing import Any
 from unittest.mock import patch
 
+from soak import run
 from soak.checks import failures
-from soak.cluster import Cluster
+from soak.cluster import Cluster, Stuck
+from soak.events import EVENTS, upgradable
 from soak.history import Entry, History, Outcome
+from soak.node import Node
 from soak.processes import TOOLS, Tools
-from soak.run import Run
 from soak.scenario import Scenario
-
-RELEASED = Path(__file__).absolute().parent.parent / "Released"
 
 
 def entry(kind: str, id: int, start: float, end: float, outcome: Outcome = "done", node: str = "", **data: Any) -> Entry:
@@ -286,45 +285,59 @@ class Others(Case):
 
 
 class Upgrades(unittest.TestCase):
-    """Scripts stand in for the tools. They give only their version, and the options that 6f2da5c6 has recorded."""
+    """Scripts stand in for the tools. They give only their version."""
 
     def setUp(self) -> None:
         self.folder = Path(mkdtemp(prefix="hypertools-soak-upgrades.")).absolute()
         self.addCleanup(shutil.rmtree, self.folder)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.folder)
-        scenario = Scenario(seed=1, nodes=3, staged=0, database="registry", private=False, old=True, delay=0, rest=1000)
-        self.cluster = Cluster(scenario, self.tools("99.0.0"), History(Path("history.jsonl")), 1)
+        scenario = Scenario(seed=1, nodes=3, staged=0, database="registry", private=False, delay=0, rest=1000)
+        self.cluster = Cluster(scenario, self.tools("0.7.0"), History(Path("history.jsonl")), 0)
         self.addCleanup(self.cluster.close)
-        versions = [self.tools("0.2.0"), self.cluster.tools, self.cluster.tools]
-        self.cluster.nodes = [self.cluster.make(tools, staged=False) for tools in versions]
-        self.play = Run(self.cluster, None)
+        old = self.tools("0.6.0")
+        self.cluster.nodes = [self.cluster.make(old, staged=False) for _ in range(3)]
+        self.play = run.Run(self.cluster, None)
 
     def tools(self, version: str) -> Tools:
-        source, options = Path(mkdtemp(dir=".")), shlex.quote(str(RELEASED / "6f2da5c6/options.txt"))
+        source = Path(mkdtemp(dir="."))
         for name in TOOLS:
-            (source / name).write_text(
-                f'#!/bin/sh\nif [ "$1" = --version ]; then echo {version}; else grep "^{name} " {options}; fi\n')
+            (source / name).write_text(f"#!/bin/sh\necho {version}\n")
             (source / name).chmod(0o700)
         return Tools(source, source / "tools")
 
-    def awaited(self) -> set[str]:
-        with patch.object(self.cluster, "wait") as wait:
-            self.play._try_each_operation()
-        return {call.args[2].split()[0] for call in wait.call_args_list}
+    def upgrade_one(self) -> None:
+        self.cluster.old_nodes()[0].tools = self.cluster.tools
 
-    def test_new_operations_wait_for_the_upgrade(self) -> None:
-        # These work beside the release, or look for themselves. Any further one must say what it `needs`.
-        self.assertEqual(self.awaited(), set("""
-            write signed-write condition signed-condition ticket http-write once idempotency-key patch patch-once http-patch
-            batch local-read signed-read fresh-read proven-read publish commit xet tag branch read-branch rename get download
-            fetch erase stranger-call stranger-view stranger-drive stranger-http""".split()))
-        self.cluster.nodes[0].tools = self.cluster.tools
-        self.assertLessEqual({"prune", "undelete"}, self.awaited())
-        self.assertFalse(self.cluster.all_knew("0.3.0"))
+    def test_upgrades_are_spread_over_the_run(self) -> None:
+        now, times = 0, []
+        with patch.object(self.cluster.history, "now", lambda: now), patch("time.sleep"), patch.object(
+            run, "EVENTS", [event for event in EVENTS if event.name != "upgrade"]
+        ):
+            for names in self.play._choose_episodes(end=100):
+                if names == ["upgrade"]:
+                    times.append(now)
+                    self.upgrade_one()
+                now += 1
+        self.assertEqual(times, [25, 50, 75])
 
-    def test_no_run_ends_before_the_upgrade(self) -> None:
-        episodes = self.play._choose_episodes(end=0)
-        self.assertEqual(next(episodes), ["upgrade"])
-        self.cluster.nodes[0].tools = self.cluster.tools
+    def test_no_run_ends_before_the_last_upgrade(self) -> None:
+        episodes = self.play._remaining_upgrades()
+        for _ in range(3):
+            self.assertEqual(next(episodes), ["upgrade"])
+            self.upgrade_one()
         self.assertEqual(list(episodes), [])
+
+    def test_no_two_nodes_are_upgraded_at_once(self) -> None:
+        episode = self.play._new_episode()
+        self.assertEqual(upgradable(episode), self.cluster.nodes)
+        episode.harm("upgraded")
+        self.assertEqual(upgradable(episode), [])
+
+    def test_a_run_waits_for_the_new_card(self) -> None:
+        for node in self.cluster.nodes:
+            node.keys["localKey"] = "y" * 52
+        with patch.object(Node, "query", return_value=[(b"a card of hypertools 0.6.0",)]):
+            self.cluster.wait_for_cards()
+            self.upgrade_one()
+            self.assertRaises(Stuck, self.cluster.wait_for_cards)

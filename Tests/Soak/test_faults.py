@@ -53,9 +53,8 @@ class Faults(unittest.TestCase):
             script.unlink()
             script.write_text(f'#!/bin/sh\nreal={shlex.quote(str(real / name))}\n{fault}\nexec "$real" "$@"\n')
             script.chmod(0o700)
-        scenario = Scenario(seed=1, nodes=3, staged=0, database=database, private=bool(faulty), old=False, delay=0, rest=1000,
-                            hold=1)
-        run.Run(Cluster(scenario, tools, history.History(Path("history.jsonl")), 600), None).play(None, 0, [episode])
+        scenario = Scenario(seed=1, nodes=3, staged=0, database=database, private=bool(faulty), delay=0, rest=1000, hold=1)
+        run.Run(Cluster(scenario, tools, history.History(Path("history.jsonl")), 600), None).play(tools, 0, [episode])
         found = checks.failures(history.load(Path("history.jsonl")))
         self.assertEqual(set(found), failed, f"the history and the logs are in {folder}")
         shutil.rmtree(folder)

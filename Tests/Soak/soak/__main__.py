@@ -51,7 +51,7 @@ def parse() -> argparse.Namespace:
         help="a run for each of these seeds; by default, one at random")
     add("--duration", type=seconds, default="2m", metavar="TIME", help="of the load in each run, as 30s, 5m or 1h; 2m by default")
     add("--old", type=lambda text: Path(text).absolute(), metavar="FOLDER",
-        help="the tools of the last release, which some seeds give to one node")
+        help="begin with these tools of the last release at all nodes, and upgrade one node after the other")
     add("--patience", type=seconds, default="3m", metavar="TIME", help="how long to wait for what must happen; 3m by default")
     add("--tmpfs", action="store_true", help="give each node a disk in memory, which can truly be full; needs user namespaces")
     add("--keep", action="store_true", help="keep the folder of a run that passes, too")
@@ -87,17 +87,17 @@ def judge(path: Path) -> bool:
 def soak(seed: int, options: argparse.Namespace, source: Path) -> bool:
     given = {name: getattr(options, name)
              for name in ("nodes", "staged", "database", "private", "lose_all", "delay", "hold", "tmpfs")}
-    scenario = replace(Scenario.choose(seed, has_old=bool(options.old)),
-                       **{name: value for name, value in given.items() if value is not None})
+    scenario = replace(Scenario.choose(seed), **{name: value for name, value in given.items() if value is not None})
     folder = Path(tempfile.mkdtemp(prefix=f"hypertools-soak-{seed}.")).absolute()
     print(scenario, flush=True)
     passed, start = False, os.getcwd()
     # Paths within the run are relative, since that of a Unix socket must be short.
     os.chdir(folder)
     try:
-        tools, old = Tools(source, Path("tools")), Tools(options.old, Path("old-tools")) if scenario.old else None
+        tools = Tools(source, Path("tools"))
+        first = Tools(options.old, Path("old-tools")) if options.old else tools
         record = history.History(folder / "history.jsonl")
-        Run(Cluster(scenario, tools, record, options.patience), options.operations).play(old, options.duration, options.events)
+        Run(Cluster(scenario, tools, record, options.patience), options.operations).play(first, options.duration, options.events)
         passed = judge(folder / "history.jsonl")
         print(f"seed {seed} {'passed' if passed else 'FAILED'} after {record.now():.0f} s", flush=True)
     finally:

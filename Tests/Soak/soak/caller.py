@@ -11,9 +11,8 @@ from .history import Entry, Outcome
 from .node import Node, Response
 from .processes import Result, Tools
 
-# How a tool of this release, or of an older one, says that it has read a damaged block.
-DAMAGE = ("is damaged: it", "is damaged: the block has no tree level", "is damaged: the block is not part of",
-          "is damaged: the B-tree refers to node", "of the B-tree refers to this block, which is not one of",
+# How a tool says that it has read a damaged block.
+DAMAGE = ("is damaged: it", "is damaged: the B-tree refers to node", "of the B-tree refers to this block, which is not one of",
           "is damaged: the list itself", "The store is inconsistent")
 
 
@@ -47,9 +46,7 @@ class Caller:
         return self.cluster.scenario.collection
 
     def record(self, kind: str, key: str, **data: Any) -> AbstractContextManager[Entry]:
-        # An earlier node may say no from an old state.
-        sure = self.node.tools.knows("0.3.0")
-        return self.cluster.history.record(kind, self.node.name, key, **{"sure": sure, **data})
+        return self.cluster.history.record(kind, self.node.name, key, **{"sure": True, **data})
 
     def run(self, entry: Entry, outcomes: dict[int, Outcome], tool: str, *arguments: str,
             tools: Tools | None = None, text: str = "") -> Result:
@@ -86,4 +83,3 @@ class Operation(NamedTuple):
     weight: float
     run: Callable[[Caller], Entry | None]  # None if there was nothing to do
     database: str = ""  # the only one that has it
-    needs: str = ""  # the release or the option that came with it; it may fail until all members have that

@@ -18,7 +18,7 @@ class Changes:
     def collect_conflicts(self) -> None:
         cluster = self.cluster
         for node in cluster.nodes:
-            result = cluster.processes.run(cluster.tools, "ab-linearize", "conflicts", "--json", "--store", node.store, limit=120)
+            result = cluster.processes.run(node.tools, "ab-linearize", "conflicts", "--json", "--store", node.store, limit=120)
             for conflict in result.lines() if result.status == 0 else []:
                 request = conflict["lost"]["operation"]["request"]
                 for record in [change.get("record", {}) for change in request.get("changes", [{"record": request}])]:

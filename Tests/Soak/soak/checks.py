@@ -194,7 +194,7 @@ def readiness(entries: Entries) -> Iterator[str]:
 
 
 def hashes(entries: Entries) -> Iterator[str]:
-    """A compaction drops hashes if it is asked to, and only then. Nodes compact only when all members have the same release."""
+    """A compaction drops hashes if it is asked to, and only then."""
     for entry in of(entries, "command"):
         if entry.key.startswith("compact") and entry.outcome == "done" and entry.data.get("output"):
             report = json.loads(entry.data["output"])

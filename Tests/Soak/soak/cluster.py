@@ -3,9 +3,12 @@
 import json
 import shutil
 import time
+from base64 import b32decode
 from collections.abc import Callable
+from itertools import permutations
 from pathlib import Path
 from random import Random
+from string import ascii_uppercase
 from typing import Any
 
 from .disks import Disks, MemoryDisks
@@ -17,6 +20,13 @@ from .scenario import Scenario
 from .upstream import Hub
 
 DATABASE = Path(__file__).absolute().parent.parent / "database"
+# The stored card of the member with a given key. See RegistryNode+Cards.swift.
+CARD = "SELECT value FROM cores JOIN user_data USING (area) WHERE cores.key = ? AND user_data.key = 'hypertools/card'"
+
+
+def decode_key(text: str) -> bytes:
+    """The tools print keys in z-base-32."""
+    return b32decode(text.translate(str.maketrans("ybndrfg8ejkmcpqxot1uwisza345h769", ascii_uppercase + "234567")) + "====")
 
 
 class Stuck(Exception):
@@ -27,7 +37,6 @@ class Cluster:
     def __init__(self, scenario: Scenario, tools: Tools, history: History, patience: float) -> None:
         self.scenario = scenario
         self.tools = tools
-        self._versions = {tools}  # that any node has had
         self.history = history
         self.patience = patience
         self.processes = Processes()
@@ -43,9 +52,9 @@ class Cluster:
         Path("upstream").mkdir()
         self.upstream = Hub(Path("upstream").absolute(), self.fetched.append)
 
-    def form(self, old: Tools | None) -> None:
+    def form(self, tools: Tools) -> None:
         """The first node founds the database, and each other one joins with a token."""
-        self.history.note("scenario", **vars(self.scenario))
+        self.history.note("scenario", software=tools.software, **vars(self.scenario))
         random = Random(f"nodes {self.scenario.seed}")
         key = self.must(self.tools, "rpc-call", "--make-identity", "caller.key").output.strip()
         Path("rights").touch(0o600)
@@ -53,11 +62,7 @@ class Cluster:
         self.token = self.must(self.tools, "registry-admin", "make-token", "rights", "soak").output.strip()
         places = random.sample(range(self.scenario.nodes), self.scenario.nodes)
         for place in range(self.scenario.nodes):
-            # The first release of 0.2.0 has no `stage-options`.
-            if old and self.scenario.old and place == places[-1]:
-                node = self.make(old, staged=False)
-            else:
-                node = self.make(self.tools, staged=place in places[:self.scenario.staged])
+            node = self.make(tools, staged=place in places[:self.scenario.staged])
             if self.nodes:
                 self.invite(node, random.choice(self.nodes))
             else:
@@ -95,26 +100,18 @@ class Cluster:
     def make(self, tools: Tools, staged: bool) -> Node:
         node = Node(f"n{len(self.made) + 1}", tools, staged, self.processes, self.history)
         node.options += ["--advertise", self.links.add(node.name, node.socket)]
-        node.options += ["--drives"] * (self.scenario.database == "registry")
-        self.name_upstream(node)
+        if self.scenario.database == "registry":
+            node.options += ["--drives", "--upstream", self.upstream.address, "--upstream-allow", "far/*"]
         self.disks.add(node)
-        self._versions = self._versions | {tools}
         self.made = [*self.made, node]
         return node
 
-    def name_upstream(self, node: Node) -> None:
-        if self.scenario.database == "registry" and node.tools.knows("--upstream") and "--upstream" not in node.options:
-            node.options += ["--upstream", self.upstream.address, "--upstream-allow", "far/*"]
-
-    def all_know(self, feature: str) -> bool:
-        return all(node.tools.knows(feature) for node in self.nodes)
-
-    def all_knew(self, feature: str) -> bool:
-        """For what is judged over the whole run, so that an upgrade comes too late."""
-        return all(tools.knows(feature) for tools in self._versions)
+    def old_nodes(self) -> list[Node]:
+        """The members that still run the last release."""
+        return [node for node in self.nodes if node.tools is not self.tools]
 
     def install_program(self, node: Node) -> None:
-        # A backup brings its programs, unless an old node has made it.
+        # A backup brings its programs.
         if self.scenario.database == "own" and not Path(node.store, "programs").exists():
             Path(node.store).mkdir(0o700, exist_ok=True)
             shutil.copytree(DATABASE / "programs", f"{node.store}/programs")
@@ -185,6 +182,16 @@ class Cluster:
         keys = {node.keys["localKey"] for node in self.nodes}
         for node in self.nodes:
             self.wait("recovery", node, "all nodes are its indexers", lambda: agrees(node))
+
+    def wait_for_cards(self) -> None:
+        """Commands such as `compact` judge a member by its stored card, which lags behind an upgrade or a join by seconds."""
+        def has_card(node: Node, member: Node) -> bool:
+            rows = node.query(CARD, decode_key(member.keys["localKey"]))
+            return any(member.tools.software.encode() in card for card, in rows)
+
+        for node, member in permutations(self.nodes, 2):
+            self.wait("recovery", node, f"it has stored that {member.name} runs {member.tools.software}",
+                      lambda: has_card(node, member))
 
     def in_majority(self, nodes: list[Node]) -> list[Node]:
         """Those of these nodes that reach a majority among them, if need be through each other."""

@@ -89,14 +89,9 @@ def partition(episode: Episode) -> Iterator[None]:
 
 
 def fall_behind(episode: Episode) -> Iterator[None]:
-    episode.cluster.links.behind.add(episode.harm("behind", episode.random.choice(may_fall_behind(episode))).name)
+    episode.cluster.links.behind.add(episode.harm("behind").name)
     yield
     episode.cluster.links.behind.clear()
-
-
-def may_fall_behind(episode: Episode) -> list[Node]:
-    """An earlier node would answer from its old state."""
-    return [node for node in episode.victims() if node.tools.knows("0.3.0")]
 
 
 def full_disk(episode: Episode) -> Iterator[None]:
@@ -107,16 +102,18 @@ def full_disk(episode: Episode) -> Iterator[None]:
 
 
 def upgrade(episode: Episode) -> Iterator[None]:
-    node = episode.harm("upgraded", old_nodes(episode)[0], away=True)
+    node = episode.harm("upgraded", episode.random.choice(upgradable(episode)), away=True)
     end_gently(episode.cluster, node)
     yield
     node.tools = episode.cluster.tools
-    episode.cluster.name_upstream(node)
     node.start()
 
 
-def old_nodes(episode: Episode) -> list[Node]:
-    return [node for node in episode.victims() if node.tools is not episode.cluster.tools]
+def upgradable(episode: Episode) -> list[Node]:
+    """An operator upgrades one node at a time."""
+    if "upgraded" in episode.harmed.values():
+        return []
+    return [node for node in episode.victims() if node in episode.cluster.old_nodes()]
 
 
 def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
@@ -258,7 +255,7 @@ def compact(episode: Episode) -> Iterator[None]:
     """One node gives up all its history, or all give up most of it. Half of the time, the hashes of that history go too."""
     cluster, nodes = episode.cluster, episode.sound()
     episode.is_compacted = True
-    drops_hashes = cluster.hash_choices.random() < 0.5 and cluster.all_know("--drop-hashes")
+    drops_hashes = cluster.hash_choices.random() < 0.5
     # Somebody must still have the changes that are not collected yet.
     is_alone = episode.random.random() < 0.5 and "lost" not in episode.harmed.values()
     if is_alone:
@@ -296,28 +293,23 @@ def may_lose(episode: Episode) -> bool:
     return bool(episode.victims()) and "lost" not in episode.harmed.values()
 
 
-def all_are_new(episode: Episode) -> bool:
-    return all(node.tools is episode.cluster.tools for node in episode.cluster.nodes)
-
-
 def lacks(episode: Episode, *harms: str) -> bool:
     """Such a harm could take the last copy of a block."""
-    return all_are_new(episode) and not set(harms) & set(episode.harmed.values())
+    return not set(harms) & set(episode.harmed.values())
 
 
 # Events of one episode begin and end in this order, so those whose end needs a majority come last.
 EVENTS = [
-    Event("drill", 2, mistakes.drill, all_are_new),
-    Event("clone", 2, mistakes.clone, all_are_new),
-    Event("wrong-clock", 2, mistakes.wrong_clock, lambda episode: all_are_new(episode) and not episode.harmed),
-    Event("lost-fetch", 2, lose_fetch, lambda episode: not episode.harmed
-          and all("--upstream" in node.options for node in episode.cluster.nodes)),
-    Event("late-deletion", 2, delete_late, lambda episode: all_are_new(episode) and not episode.cluster.links.cut
+    Event("drill", 2, mistakes.drill, Episode.sound),
+    Event("clone", 2, mistakes.clone, Episode.sound),
+    Event("wrong-clock", 2, mistakes.wrong_clock, lambda episode: not episode.harmed),
+    Event("lost-fetch", 2, lose_fetch, lambda episode: not episode.harmed and episode.cluster.scenario.database == "registry"),
+    Event("late-deletion", 2, delete_late, lambda episode: not episode.cluster.links.cut
           and not episode.harmed and episode.cluster.scenario.database == "registry"),
     Event("partition", 6, partition, lambda episode: not episode.cluster.links.cut),
-    Event("behind", 4, fall_behind, may_fall_behind),
+    Event("behind", 4, fall_behind),
     Event("kill-all", 1, kill_all),
-    Event("upgrade", 2, upgrade, old_nodes),
+    Event("upgrade", 2, upgrade, upgradable),
     Event("kill", 4, kill),
     Event("pause", 4, pause),
     Event("kill-stage", 3, kill_stage, lambda episode: episode.victims(staged=True)),
@@ -326,8 +318,7 @@ EVENTS = [
     Event("rotate", 1, lambda episode: replace(episode, from_backup=False), may_lose),
     Event("restore", 1, lambda episode: replace(episode, from_backup=True), may_lose),
     Event("schema", 2, change_schema, lambda episode: episode.cluster.scenario.database == "own"),
-    Event("drop", 2, drop_table, lambda episode: episode.cluster.scenario.database == "own" and all_are_new(episode)
-          and not episode.changes_schema),
+    Event("drop", 2, drop_table, lambda episode: episode.cluster.scenario.database == "own" and not episode.changes_schema),
     Event("rot", 3, spoil, lambda episode: episode.victims() and lacks(episode, "lost", "rotten")),
     Event("compact", 4, compact, lambda episode: lacks(episode, "rotten") and not episode.is_compacted),
 ]

@@ -78,17 +78,13 @@ class Followers:
         if cluster.scenario.database == "own":
             self.all += [Follower(cluster, way, way == "calls", collection=SPARE) for way in ("events", "calls", "watch")]
 
-    def _nodes(self) -> list[Node]:
-        return [node for node in self.cluster.nodes if node.tools is self.cluster.tools and node.tools.knows("0.4.0")]
-
     def step(self) -> None:
-        if nodes := self._nodes():
-            self.random.choice(self.all).step(self.random.choice(nodes), self.random.choice([3, 20, 200]), 0.3)
+        self.random.choice(self.all).step(self.random.choice(self.cluster.nodes), self.random.choice([3, 20, 200]), 0.3)
 
     def compare(self) -> None:
         """Waits until each copy is equal to the view."""
         def is_equal(follower: Follower) -> bool:
-            node = self.random.choice(self._nodes())
+            node = self.random.choice(self.cluster.nodes)
             follower.step(node, 100_000, 1)
             if follower.collection == SPARE and SPARE not in self.cluster.admin(node, "schema", "show").output:
                 return True
@@ -97,5 +93,5 @@ class Followers:
             return follower.records() == {record["name"]: record.get("description")
                                           for record in scan.lines() if record["name"].startswith(follower.prefix)}
 
-        for follower in self.all if self._nodes() else []:
+        for follower in self.all:
             self.cluster.wait("followers", None, f"the copy by {follower.way} {follower.prefix}", lambda: is_equal(follower))

@@ -84,7 +84,7 @@ def wrong_clock(episode: Episode) -> Iterator[None]:
         # Under load, a node that goes by its own clock has emptied the trash by then.
         for _ in range(5):
             cluster.wait("signing", node, "a write is signed", lambda: records.probe(episode.caller(node)))
-        cluster.must(cluster.tools, "hc-drive", "undelete", model, "--store", other.store, node=other)
+        cluster.must(other.tools, "hc-drive", "undelete", model, "--store", other.store, node=other)
     yield
     node.stop()
     node.start()

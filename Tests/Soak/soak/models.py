@@ -90,9 +90,7 @@ def run_client(caller: Caller, entry: Entry, verb: str, *arguments: str) -> list
     return lines
 
 
-def upload_by_xet(caller: Caller) -> Entry | None:
-    if caller.node.tools is not caller.cluster.tools:
-        return None
+def upload_by_xet(caller: Caller) -> Entry:
     with caller.record("publish", caller.random.choice(MODELS)) as entry, TemporaryDirectory(dir=".") as folder:
         # The client leaves out a file that `main` has, and sends one of up to 64 KiB within the commit.
         for path, content in make_files(caller, entry, ending=Random(entry.id).randbytes(70_000)).items():
@@ -130,8 +128,7 @@ def tag(caller: Caller) -> Entry | None:
 
 def move_branch(caller: Caller) -> Entry | None:
     versions = [revision for revision in living(caller) if revision.model in MODELS]
-    # An earlier node may judge by a stale state.
-    if not versions or not caller.cluster.all_knew("0.3.0"):
+    if not versions:
         return None
     revision = caller.random.choice(versions)
     with caller.record("branch", revision.model, version=revision.version) as entry, TemporaryDirectory(dir=".") as store:
@@ -144,10 +141,8 @@ def move_branch(caller: Caller) -> Entry | None:
     return entry
 
 
-def read_branch(caller: Caller, model: str = "") -> Entry | None:
+def read_branch(caller: Caller, model: str = "") -> Entry:
     """The hub reads the signed view. After a fresh read, that has every move that was answered before."""
-    if not caller.cluster.all_knew("0.3.0"):
-        return None
     with caller.record("read-branch", model or caller.random.choice(MODELS)) as entry:
         if caller.http(entry, {}, "GET", f"/entries/{entry.key}?consistency=fresh").status == 200:
             response = caller.http(entry, {200: "done"}, "GET", f"/api/models/{entry.key}/refs")
@@ -156,10 +151,8 @@ def read_branch(caller: Caller, model: str = "") -> Entry | None:
     return entry
 
 
-def rename(caller: Caller) -> Entry | None:
+def rename(caller: Caller) -> Entry:
     """Two nodes in turn are asked to give a new model another name. At the end of the run, it is sought under all three."""
-    if not caller.cluster.all_knew("0.3.0"):
-        return None
     published = publish(caller, f"soak/draft-{caller.random.getrandbits(48):x}")
     if published.outcome != "done":
         return published
@@ -226,9 +219,9 @@ def undelete(caller: Caller) -> Entry:
         caller.http(deletion, {204: "done"}, "DELETE", f"/entries/{published.key}?wait=signed")
     if deletion.outcome != "done":
         return deletion
-    # A node without a majority may not have heard of the deletion, and beside an earlier member there is no trash.
+    # A node without a majority may not have heard of the deletion.
     access = caller.access(caller.random.choice(caller.cluster.nodes))
-    sure = caller.cluster.all_knew("0.3.0") and access == caller.access()
+    sure = access == caller.access()
     with caller.record("undelete", published.key, version=published.data["version"], sure=sure) as entry:
         with TemporaryDirectory(dir=".") as store:
             caller.run(entry, {0: "done", 1: "missing"}, "hc-drive", "undelete", published.key, "--store", store, *access)
@@ -272,8 +265,7 @@ def download(caller: Caller, revision: Revision | None = None, settled: bool = F
 
 def fetch(caller: Caller) -> Entry | None:
     """The real client asks for a file in two requests, and a commit can come between them."""
-    # An earlier node lets it mix two versions.
-    if not (revision := recent(caller)) or not caller.node.tools.knows("0.3.0"):
+    if not (revision := recent(caller)):
         return None
     with caller.record("fetch", revision.model) as entry:
         entry.data["cached"] = run_client(caller, entry, "fetch", "0.5", *FILES)
@@ -292,6 +284,6 @@ OPERATIONS = [
     Operation("download", 8, download, "registry"),
     Operation("fetch", 0.5, fetch, "registry"),
     Operation("erase", 3, erase, "registry"),
-    Operation("prune", 0.5, prune, "registry", needs="0.3.0"),
-    Operation("undelete", 1, undelete, "registry", needs="0.3.0"),
+    Operation("prune", 0.5, prune, "registry"),
+    Operation("undelete", 1, undelete, "registry"),
 ]

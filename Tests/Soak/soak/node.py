@@ -4,6 +4,7 @@ import json
 import shlex
 import signal
 import socket
+import sqlite3
 from contextlib import closing
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException
@@ -82,6 +83,11 @@ class Node:
         if process.wait() != 0 or part != "init":
             if self.running.get(part) is process:
                 self._history.note("exit", self.name, part, "broken", status=process.returncode)
+
+    def query(self, text: str, *values: object) -> list[Any]:
+        """Runs SQL on the store, past the tools."""
+        with closing(sqlite3.connect(f"{self.store}/store.db", timeout=120, isolation_level=None)) as database:
+            return database.execute(text, values).fetchall()
 
     def connect(self, timeout: float) -> HTTPConnection:
         connection = HTTPConnection("localhost")

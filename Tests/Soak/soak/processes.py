@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import shutil
 import subprocess
 from dataclasses import dataclass
@@ -37,10 +36,6 @@ class Result:
         return [json.loads(line) for line in self.output.splitlines()]
 
 
-def numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", version)]
-
-
 class Tools:
     """The tools of one version. They are linked or copied into the run, so that a new build does not change it."""
 
@@ -52,19 +47,9 @@ class Tools:
                 os.link((source / name).resolve(), folder / name)
             except OSError:
                 shutil.copy(source / name, folder / name)
-        self._version = numbers(self._ask("rpc-serve", "--version"))
-        self._help = self._ask("rpc-call", "--help") + self._ask("rpc-serve", "--help")
-        self._help += self._ask("registry-admin", "compact", "--help")
-
-    def _ask(self, tool: str, *arguments: str) -> str:
-        return subprocess.run([self.folder / tool, *arguments], capture_output=True, text=True).stdout
-
-    def knows(self, feature: str) -> bool:
-        """Whether the tools have what came with a release, as 0.3.0, or with an option of rpc-call, rpc-serve or compact.
-
-        Only an option tells the two releases of 0.2.0 apart.
-        """
-        return feature in self._help if feature.startswith("-") else self._version >= numbers(feature)
+        # As the cards of a node with these tools name them.
+        version = subprocess.run([self.folder / "rpc-serve", "--version"], capture_output=True, text=True).stdout
+        self.software = f"hypertools {version.split()[-1]}"
 
 
 class Processes:

@@ -94,7 +94,6 @@ def write_once(caller: Caller) -> Entry:
     nodes = caller.cluster.nodes
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
         entry.node = ""
-        entry.data["sure"] = caller.cluster.all_know("0.3.0")
         call(caller, entry, *caller.access(*nodes), "--once", "--wait-signed")
     return entry
 
@@ -125,11 +124,9 @@ def write_by_http(caller: Caller) -> Entry:
 
 def write_twice(caller: Caller) -> Entry:
     """Repeats a request under its key, as a caller does that has lost the answer."""
-    # An earlier node ignores the header.
-    able = [node for node in caller.cluster.nodes if node.tools.knows("--once")]
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
         entry.node, key, outcomes = "", str(uuid4()), []
-        for node in caller.random.sample(able, 2):
+        for node in caller.random.sample(caller.cluster.nodes, 2):
             send(replace(caller, node=node), entry, signed=True, Idempotency_Key=key)
             outcomes.append(entry.outcome)
             if entry.outcome == "refused":
@@ -143,7 +140,7 @@ def write_twice(caller: Caller) -> Entry:
 def patch(caller: Caller, ways: list[Callable[[Caller], Entry]]) -> Entry | None:
     """Sets the value and one more field of a record that surely exists, and may add to its `count`."""
     key = caller.random.choice(PATCHED)
-    if caller.cluster.all_know("0.3.0") and (key in caller.known.values or probe(caller, key)):
+    if key in caller.known.values or probe(caller, key):
         return caller.random.choice(ways)(replace(caller, patched=key))
     return None
 
@@ -164,7 +161,7 @@ def batch(caller: Caller) -> Entry:
 
 
 def read(caller: Caller, consistency: str) -> Entry:
-    """By a call or over HTTP. A node that does not know this kind of read is asked too, and must not pretend."""
+    """By a call or over HTTP."""
     with caller.record("read", caller.random.choice(KEYS), consistency=consistency) as entry:
         named = consistency != "local"
         if caller.random.random() < 0.5:
@@ -202,15 +199,15 @@ OPERATIONS = [
     Operation("signed-condition", 5, partial(write, signed=True, conditional=True)),
     Operation("ticket", 3, write_and_ask),
     Operation("http-write", 10, write_by_http),
-    Operation("once", 5, write_once, needs="--once"),
-    Operation("idempotency-key", 5, write_twice, needs="--once"),
+    Operation("once", 5, write_once),
+    Operation("idempotency-key", 5, write_twice),
     Operation("patch", 6, partial(patch, ways=[partial(write, signed=False), partial(write, signed=True),
                                                partial(write, signed=True, conditional=True), write_and_ask])),
     Operation("patch-once", 4, partial(patch, ways=[write_once])),
     Operation("http-patch", 4, partial(patch, ways=[write_by_http, write_twice])),
     Operation("batch", 0.5, batch),
     Operation("local-read", 8, partial(read, consistency="local")),
-    Operation("signed-read", 8, partial(read, consistency="signed"), needs="--consistency"),
-    Operation("fresh-read", 20, partial(read, consistency="fresh"), needs="--consistency"),
+    Operation("signed-read", 8, partial(read, consistency="signed")),
+    Operation("fresh-read", 20, partial(read, consistency="fresh")),
     Operation("proven-read", 3, read_with_proof),
 ]

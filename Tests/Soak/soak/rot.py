@@ -1,10 +1,7 @@
 """Changes bytes in the database of a node, as a failing disk would."""
 
-import sqlite3
-from contextlib import closing
 from dataclasses import dataclass
 from random import Random
-from typing import Any
 
 from .node import Node
 
@@ -20,18 +17,13 @@ class Block:
     index: int
 
 
-def query(node: Node, text: str, *values: object) -> list[Any]:
-    with closing(sqlite3.connect(f"{node.store}/store.db", timeout=120, isolation_level=None)) as database:
-        return database.execute(text, values).fetchall()
-
-
 def read(node: Node, block: Block) -> bytes | None:
-    return next((value for value, in query(node, f"SELECT blocks.value {BLOCKS} {PLACE}", block.log, block.index)), None)
+    return next((value for value, in node.query(f"SELECT blocks.value {BLOCKS} {PLACE}", block.log, block.index)), None)
 
 
 def spoil(node: Node, witness: Node, random: Random) -> dict[Block, bytes]:
     """Changes a few blocks that the witness has too, and returns what they were."""
-    rows = query(node, f"SELECT cores.key, blocks.id {BLOCKS} ORDER BY blocks.id")
+    rows = node.query(f"SELECT cores.key, blocks.id {BLOCKS} ORDER BY blocks.id")
     # The newest blocks of a log are those that are read soon.
     newest = [row for row, later in zip(rows, rows[8:] + [(b"", 0)] * 8) if row[0] != later[0]]
     spoilt = {}
@@ -40,6 +32,6 @@ def spoil(node: Node, witness: Node, random: Random) -> dict[Block, bytes]:
         if (value := read(node, block)) and value == read(witness, block):
             changed = bytearray(value)
             changed[random.randrange(len(value))] ^= 1 << random.randrange(8)
-            query(node, "UPDATE blocks SET value = ? WHERE id = ? AND value = ?", bytes(changed), row, value)
+            node.query("UPDATE blocks SET value = ? WHERE id = ? AND value = ?", bytes(changed), row, value)
             spoilt[block] = value
     return spoilt

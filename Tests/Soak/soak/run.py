@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
-from itertools import cycle
+from itertools import chain, cycle
 from pathlib import Path
 from random import Random
 from threading import Event as Flag
@@ -17,7 +17,7 @@ from .caller import Caller, Knowledge
 from .changes import Changes
 from .cluster import Cluster, Stuck
 from .episode import Episode
-from .events import EVENTS, end_gently, old_nodes
+from .events import EVENTS, end_gently
 from .followers import Followers
 from .history import Entry
 from .node import Node
@@ -41,24 +41,26 @@ class Run:
         self.changes = Changes(cluster)
         self.followers = Followers(cluster)
         self.operations = [
-            operation for operation in OPERATIONS if operation.database in ("", cluster.scenario.database)
-            and cluster.tools.knows(operation.needs) and (not only or operation.name in only)]
+            operation for operation in OPERATIONS
+            if operation.database in ("", cluster.scenario.database) and (not only or operation.name in only)]
         self._unloaded = Flag()
 
-    def play(self, old: Tools | None, duration: float, script: list[list[str]] | None) -> None:
-        """Plays the episodes of the script, or else those of the seed for the duration."""
+    def play(self, first: Tools, duration: float, script: list[list[str]] | None) -> None:
+        """Starts all nodes with the tools `first`. Plays the episodes of the script, or those of the seed for the duration."""
         cluster = self.cluster
         with ThreadPoolExecutor(2 * cluster.scenario.nodes + 2) as pool:
             try:
-                cluster.form(old)
+                cluster.form(first)
                 self._recover()
                 self._make_models()
                 self._try_each_operation()
                 threads = [pool.submit(self._sample), pool.submit(self._follow)]
                 threads += [pool.submit(self._load, number) for number in range(2 * cluster.scenario.nodes)]
                 end = self.history.now() + duration
-                for names in self._choose_episodes(end) if script is None else script:
+                for names in chain(self._choose_episodes(end) if script is None else script, self._remaining_upgrades()):
                     self._episode(names)
+                    if "upgrade" in names and cluster.old_nodes():
+                        self._try_each_operation()
                     self._raise_faults_of(threads)
                 time.sleep(max(0, end - self.history.now()))
                 self._unloaded.set()
@@ -112,28 +114,28 @@ class Run:
                               lambda: self.cluster.http(node, "POST", "/api/repos/create", 60, body).status in (200, 409))
 
     def _try_each_operation(self) -> None:
-        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster.
-
-        A member that may not know an operation makes the others refuse it (ADR 22). So that one is tried after the upgrade.
-        """
+        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster."""
         for operation, node in zip(self.operations, cycle(self.cluster.nodes)):
-            if self.cluster.all_know(operation.needs):
-                self.cluster.wait("recovery", node, f"{operation.name} is answered",
-                                  lambda: is_answered(operation.run(self._caller(node))))
+            self.cluster.wait("recovery", node, f"{operation.name} is answered",
+                              lambda: is_answered(operation.run(self._caller(node))))
 
     def _choose_episodes(self, end: float) -> Iterator[list[str]]:
         # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
         liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "behind", "upgrade")]
-        middle = (self.history.now() + end) / 2
-        while self.history.now() < end or old_nodes(self._new_episode()):
-            # Chance alone would leave many short runs without their upgrade.
-            if self.history.now() >= middle and old_nodes(self._new_episode()):
+        share = (end - self.history.now()) / (self.cluster.scenario.nodes + 1)
+        while (left := end - self.history.now()) > 0:
+            # Each mix of the two releases gets its share of the time, and so does the cluster after the last upgrade.
+            if left <= share * len(self.cluster.old_nodes()):
                 yield ["upgrade"]
                 continue
             events = [event for event in liked if event.possible(self._new_episode())]
             chosen = self.random.choices(events, [event.weight for event in events], k=self.random.choice([1, 1, 2, 2, 3]))
             yield [event.name for event in chosen]
             time.sleep(self.random.uniform(0, 3))
+
+    def _remaining_upgrades(self) -> Iterator[list[str]]:
+        while self.cluster.old_nodes():
+            yield ["upgrade"]
 
     def _new_episode(self) -> Episode:
         return Episode(self.cluster, self.random, self._caller, self.changes)
@@ -198,6 +200,7 @@ class Run:
         for node in cluster.nodes:
             cluster.wait("recovery", node, "it is healthy", lambda: cluster.http(node, "GET", "/health", 30).status == 200)
             cluster.wait("recovery", node, "it is ready", lambda: cluster.http(node, "GET", "/ready", 30).status == 200)
+        cluster.wait_for_cards()
 
     def _finish(self) -> None:
         """Records the order that all nodes have signed, and what each gives of every version."""
@@ -246,8 +249,7 @@ class Run:
         def is_saved() -> bool:
             Path("all.backup").unlink(missing_ok=True)
             errors = cluster.admin(node, "backup", "all.backup", *secrets).errors
-            # Older releases say "lacks".
-            return not any(text in errors for text in ("is missing files", "is missing records", "lacks"))
+            return not any(text in errors for text in ("is missing files", "is missing records"))
 
         def put(node: Node, name: str) -> None:
             caller = self._caller(node)
@@ -255,7 +257,7 @@ class Run:
             cluster.must(cluster.tools, "rpc-call", *caller.access(), *request, node=node)
 
         cluster = self.cluster
-        node = self.random.choice([node for node in cluster.nodes if node.tools is cluster.tools])
+        node = self.random.choice(cluster.nodes)
         secrets, expected = ["--with-secrets"] * self.random.randrange(2), descriptions(node)
         print(f"{self.history.now():7.1f} s  lose-all {secrets}", flush=True)
         cluster.wait("recovery", node, "its backup lacks nothing", is_saved)

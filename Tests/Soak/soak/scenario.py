@@ -13,7 +13,6 @@ class Scenario:
     staged: int  # how many of the nodes run in stages
     database: str  # `registry` has models and the hub, `own` has a program and changes of the schema
     private: bool
-    old: bool  # whether one node begins with the last release
     delay: int  # milliseconds on each link, one way
     rest: int  # the mean milliseconds between two operations of a caller; each node has two
     lose_all: bool = False  # whether the run ends with the loss of all nodes
@@ -25,11 +24,10 @@ class Scenario:
         return "entry" if self.database == "registry" else "item"
 
     @staticmethod
-    def choose(seed: int, has_old: bool) -> "Scenario":
+    def choose(seed: int) -> "Scenario":
         random = Random(seed)
         nodes = random.choice([3, 3, 5])
         return Scenario(
             seed, nodes, staged=random.choice([0, 1, 2, nodes]), database=random.choice(["registry", "own"]),
-            private=random.random() < 0.5, old=random.random() < 0.4 and has_old,
-            delay=random.choice([0, 2, 10, 40]), rest=random.choice([20, 50, 100]) * nodes,
+            private=random.random() < 0.5, delay=random.choice([0, 2, 10, 40]), rest=random.choice([20, 50, 100]) * nodes,
             lose_all=random.random() < 0.5)
