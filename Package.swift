@@ -487,7 +487,8 @@ let package = Package(
     .testTarget(
       name: "ReleasedTests", dependencies: ["TestSupport", "DatabaseNode"], path: "Tests/Released",
       exclude: [
-        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "fce5f8db", "README.md",
+        "5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "fce5f8db", "all",
+        "README.md",
         "functions", "record",
       ],
       packageAccess: false, swiftSettings: settings),

@@ -1,12 +1,13 @@
 import TestSupport
 import Testing
 
-/// A released version: what programs use of it, and files that its tools made. README.md describes its folder.
+/// A released version, and the files that its tools made. README.md describes its folder.
 struct Release: CustomTestStringConvertible, Sendable {
   /// The commit.
   let name: String
 
-  static let all = ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05"].map(Release.init)
+  static let all = ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "0ee1793e", "ad188d05", "fce5f8db"].map(
+    Release.init)
 
   var testDescription: String { name }
 

@@ -58,8 +58,7 @@ public struct Script: Sendable {
     if cases.isEmpty || cases.contains(where: \.steps.isEmpty) {
       throw CommandError("\(path): a case is missing or empty")
     }
-    // The scripts of releases are frozen.
-    for step in setUp + cases.flatMap(\.steps) where !path.contains("Tests/Released/") {
+    for step in setUp + cases.flatMap(\.steps) {
       guard let list = step.unjudgedList else { continue }
       throw CommandError("\(path):\(step.line): `\(list)` can fail unnoticed; end the step there, or use `;` or `if`")
     }
