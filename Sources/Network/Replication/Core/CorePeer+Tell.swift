@@ -24,7 +24,8 @@ extension CorePeer {
       if !local.isComplete, let new = gains.first?.range {
         lateBlocks = (lateBlocks ?? new).lowerBound..<new.upperBound
       }
-      lateNews = lateNews ?? (replicator.now / Self.lateMilliseconds + 2) * Self.lateMilliseconds
+      lateNews =
+        lateNews ?? sharedTime(notBefore: replicator.now + Self.lateMilliseconds + 1, every: Self.lateMilliseconds)
       return
     }
     if lateNews != nil { announceLate() }

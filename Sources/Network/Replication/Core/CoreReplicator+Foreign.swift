@@ -17,6 +17,7 @@ extension CoreReplicator {
     var pageTime: UInt64 = 0
   }
 
+  /// The comparisons of all logs happen together, at multiples of this time.
   private static let foreignMilliseconds: UInt64 = 100
   /// A page that has not changed delays the next page by one millisecond for so many blocks.
   private static let blocksPerMillisecond: UInt64 = 8
@@ -29,7 +30,7 @@ extension CoreReplicator {
     guard mayLackNews else { return local.forgetPages() }
     local.doubtPages()
     guard !local.doubtful.isEmpty, !exchange(&foreign.hasNews, with: true) else { return }
-    foreign.time = min(foreign.time ?? .max, now + Self.foreignMilliseconds)
+    foreign.time = min(foreign.time ?? .max, sharedTime(notBefore: now + 1, every: Self.foreignMilliseconds))
     // Makes the owner of the carrier check the deadline again.
     peers.first(where: \.isActive)?.carrier.setNeedsFlush()
   }
@@ -42,8 +43,9 @@ extension CoreReplicator {
       found = try local.compare(page: page)
       let blockCount = UInt64(Bitfield.numbers(of: page).clamped(to: 0..<state.length).count)
       foreign.page = page
+      let restEnd = sharedTime(notBefore: now + blockCount / Self.blocksPerMillisecond, every: Self.foreignMilliseconds)
       // Changes come in series, as during a compaction.
-      foreign.pageTime = now + (found.isEmpty ? blockCount / Self.blocksPerMillisecond : 0)
+      foreign.pageTime = found.isEmpty ? restEnd : now
     }
     if exchange(&foreign.hasNews, with: false) { found += try compareNewestBlocks() }
     foreign.time = local.doubtful.isEmpty ? nil : max(foreign.pageTime, now + 1)

@@ -38,7 +38,9 @@ extension CoreReplicator {
     guard !awaitsMore(), !gathered.isEmpty || mayDropWaiting && !waiting.isEmpty else { return }
     guard !log.context.isWrittenByOthers else {
       // Do not block: this side answers peers meanwhile, but sends no requests.
-      storeFailure = ("another process is writing to it", now + settings.turnMilliseconds)
+      storeFailure = (
+        "another process is writing to it", sharedTime(notBefore: now + 1, every: settings.turnMilliseconds)
+      )
       return
     }
     do {

@@ -62,7 +62,9 @@ extension CoreReplicator {
   func storeFrozen() {
     guard !frozen.arrived.isEmpty else { return }
     guard !log.context.isWrittenByOthers else {
-      storeFailure = ("another process is writing to it", now + settings.turnMilliseconds)
+      storeFailure = (
+        "another process is writing to it", sharedTime(notBefore: now + 1, every: settings.turnMilliseconds)
+      )
       return
     }
     let arrived = frozen.arrived
