@@ -103,13 +103,17 @@ import Testing
     #expect(throws: TextFault.cutOff) { try decode([0x61, 0x95], as: "shift-jis", by: size) }
   }
 
-  @Test(arguments: [RecordFraming.text, .textLines]) func aFaultNamesItsLine(framing: RecordFraming) throws {
+  @Test(arguments: [RecordFraming.text, .textLines]) func aFaultNamesItsLineAndFollowsTheLinesBeforeIt(
+    framing: RecordFraming
+  ) throws {
     let folder = TemporaryDirectory()
     let path = try folder.write("input", Array(String(repeating: "a line\r\n", count: 20_000).utf8) + [0x61, 0x81])
+    var count = 0
     let error = #expect(throws: ToolError.self) {
       var reader = try RecordReader(path: path, framing: framing, encoding: InputEncoding(named: "windows-1252"))
-      while try reader.next() != nil {}
+      while try reader.next() != nil { count += 1 }
     }
+    #expect(count == (framing == .text ? 0 : 20_000))
     #expect(error?.message.hasPrefix("line 20001 of \(path): the byte 0x81 is not WINDOWS-1252") == true)
   }
 

@@ -19,6 +19,8 @@ public struct RecordReader: ~Copyable {
   private var decoder: TextDecoder?
   /// Bytes of a text before decoding.
   private var rawText: [UInt8] = []
+  /// A fault of the text, which is thrown after the lines before it, so that a user can resume at the line that it names.
+  private var failure: ToolError?
   /// Whether the text may still turn out to be UTF-8, although the user has named another encoding.
   private var mayBeUTF8: Bool
   public private(set) var count: UInt64 = 0
@@ -121,7 +123,7 @@ public struct RecordReader: ~Copyable {
   }
 
   private var inputIsReady: Bool {
-    if atEnd { return true }
+    if atEnd || failure != nil { return true }
     var query = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
     return poll(&query, 1, 0) > 0
   }
@@ -203,6 +205,7 @@ public struct RecordReader: ~Copyable {
 
   /// Reads more bytes after `end`; false at the end of the stream.
   private mutating func fill() throws(ToolError) -> Bool {
+    if let failure { throw failure }
     if atEnd { return false }
     if start > 0 {
       buffer.withUnsafeMutableBytes { _ = memmove($0.baseAddress!, $0.baseAddress! + start, end - start) }
@@ -232,7 +235,10 @@ public struct RecordReader: ~Copyable {
         try decoder?.decode(rawText[..<count], isLast: atEnd, to: &text)
       } catch {
         let line = Int(self.count) + 1 + (buffer[start..<end] + text).count { $0 == 0x0a }
-        throw error.error(line: line, of: name, in: encoding)
+        let refusal = error.error(line: line, of: name, in: encoding)
+        // In UTF-16, what seems to be a line before the first NUL is none.
+        if text.isEmpty || error == .nul && self.count == 0 { throw refusal }
+        failure = refusal
       }
       if mayBeUTF8 { warnIfUTF8(rawText[..<count]) }
     }
