@@ -21,8 +21,6 @@ public struct RecordReader: ~Copyable {
   private var rawText: [UInt8] = []
   /// A fault of the text, which is thrown after the lines before it, so that a user can resume at the line that it names.
   private var failure: ToolError?
-  /// Whether the text may still turn out to be UTF-8, although the user has named another encoding.
-  private var mayBeUTF8: Bool
   public private(set) var count: UInt64 = 0
   /// Whether the stream has ended within the last record that was returned, before its terminator.
   package private(set) var lacksTerminator = false
@@ -59,7 +57,6 @@ public struct RecordReader: ~Copyable {
     self.name = name
     self.framing = framing
     self.encoding = encoding
-    mayBeUTF8 = encoding != nil && encoding != .utf8
     self.limit = limit
     self.closes = closes
     buffer = [UInt8](repeating: 0, count: 1 << 16)
@@ -240,7 +237,6 @@ public struct RecordReader: ~Copyable {
         if text.isEmpty || error == .nul && self.count == 0 { throw refusal }
         failure = refusal
       }
-      if mayBeUTF8 { warnIfUTF8(rawText[..<count]) }
     }
     if text.isEmpty { return false }
     if buffer.count - end < text.count {
@@ -249,15 +245,5 @@ public struct RecordReader: ~Copyable {
     buffer.replaceSubrange(end..<end + text.count, with: text)
     end += text.count
     return true
-  }
-
-  /// Most bytes are valid in a code page, so a script that names one would silently garble a file in UTF-8. The first
-  /// piece with more than ASCII tells. It proves nothing, so the user's choice holds.
-  private mutating func warnIfUTF8(_ piece: ArraySlice<UInt8>) {
-    let lines = piece[..<(piece.lastIndex(of: 0x0a) ?? piece.endIndex)]
-    guard lines.contains(where: { $0 >= 0x80 }) else { return }
-    mayBeUTF8 = false
-    guard let encoding, String(validating: lines, as: UTF8.self) != nil else { return }
-    Messages.warning("\(name) is read as \(encoding.name), but looks like UTF-8; if it is, leave out --encoding")
   }
 }
