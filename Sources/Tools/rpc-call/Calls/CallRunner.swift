@@ -120,7 +120,7 @@ final class CallRunner {
     while true {
       do {
         for event in events { try handle(event, onReply) }
-        admit(monotonicMilliseconds())
+        admit(SystemClock.monotonic.milliseconds)
         onStart()
         try advance()
       } catch {
@@ -152,7 +152,7 @@ final class CallRunner {
     case .waiting(let until) where window.hasUnanswered, .connecting(let until): time = min(time, until)
     default: break
     }
-    return min(time, monotonicMilliseconds() + 3_600_000)
+    return min(time, SystemClock.monotonic.milliseconds + 3_600_000)
   }
 
   /// When to give up. The network knows the deadline too, and reports which step timed out, so give it time to do so.
@@ -166,7 +166,7 @@ final class CallRunner {
   // MARK: Sending
 
   private func advance() throws(ToolError) {
-    let now = monotonicMilliseconds()
+    let now = SystemClock.monotonic.milliseconds
     if restartDeadline != nil, !stored.needsStatus { restartDeadline = nil }
     if let endTime, now >= endTime { throw timeOut() }
     if case .connecting(let until) = link.state, now >= until {
@@ -225,7 +225,8 @@ final class CallRunner {
     wasAtStake = settings.once?.isAtStake == true
     link.dial(on: loop, within: limit, mailbox) { connection, client in
       // After the limit, the runner may have sent the calls elsewhere. It sends unrepeatable calls itself.
-      let batch = unsent.isRepeatable && monotonicMilliseconds() <= now + limit ? unsent : CallWindow.Batch(end: 0)
+      let batch =
+        unsent.isRepeatable && SystemClock.monotonic.milliseconds <= now + limit ? unsent : CallWindow.Batch(end: 0)
       sender.mailbox.post(.connected(connection, client, sent: batch))
       sender.send(batch, on: client, connection)
     }
@@ -348,7 +349,7 @@ final class CallRunner {
   /// Schedules the retry of a call that a server has answered with an error. Returns false if the error is final.
   private func retries(_ number: Int, after error: RPCError, on connection: Int) -> Bool {
     // A call from an earlier connection is already being retried.
-    let (isCurrent, now) = (connection == link.number, monotonicMilliseconds())
+    let (isCurrent, now) = (connection == link.number, SystemClock.monotonic.milliseconds)
     let action = RetryPolicy.action(
       after: .init(error), repeatability(number), millisecondsLeft: max(now, window.deadline ?? 0) - now,
       hasUntriedServer: link.hasAlternative || !isCurrent, waits: awaitsMajority)
@@ -391,7 +392,7 @@ final class CallRunner {
     } else if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) {
       throw giveUp(.closed, text)
     }
-    if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
+    if let deadline = window.deadline, SystemClock.monotonic.milliseconds >= deadline { throw timeOut() }
     if resendsStored { for write in stored.take(where: { _ in true }) { window.reopen(write.number) } }
     // Without a status, only the server that stored a write knows its log position.
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
@@ -411,9 +412,9 @@ final class CallRunner {
   /// position in its log, so no other node can confirm them.
   private func awaitsRestart() -> Bool {
     guard stored.needsStatus, !resendsStored, settings.servers.count > 1, settings.retryCount > 0 else { return false }
-    let deadline = restartDeadline ?? monotonicMilliseconds() + settings.attemptMilliseconds
+    let deadline = restartDeadline ?? SystemClock.monotonic.milliseconds + settings.attemptMilliseconds
     restartDeadline = deadline
-    return monotonicMilliseconds() < deadline
+    return SystemClock.monotonic.milliseconds < deadline
   }
 
   /// Ends the calls in doubt that must not be made twice, and returns their number.

@@ -1,3 +1,4 @@
+import Basics
 import ProtomuxRPC
 import RegistryCalls
 import Transport
@@ -16,7 +17,7 @@ struct CallSender: Sendable {
   let loop: TransportLoop
 
   func send(_ batch: CallWindow.Batch, on client: RPCClient, _ connection: Int) {
-    let (numbers, now) = (batch.numbers, monotonicMilliseconds())
+    let (numbers, now) = (batch.numbers, SystemClock.monotonic.milliseconds)
     guard !numbers.isEmpty else { return }
     let rest = batch.deadline > now ? batch.deadline - now : 1
     // A call that has only one attempt gets all of the time.

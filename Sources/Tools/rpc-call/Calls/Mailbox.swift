@@ -67,7 +67,7 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     pthread_mutex_unlock(mutex)
   }
 
-  /// Takes the first events. If there are none, waits for one until `time`, in milliseconds of ``monotonicMilliseconds()``.
+  /// Takes the first events. If there are none, waits for one until `time`, in milliseconds of `SystemClock.monotonic`.
   ///
   /// With all replies at once, the server would have nothing to do until the last one is printed.
   func take(until time: UInt64) -> [Event] {
@@ -82,6 +82,3 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     return taken
   }
 }
-
-/// Milliseconds of a clock that never goes back.
-func monotonicMilliseconds() -> UInt64 { SystemClock.monotonic.milliseconds }

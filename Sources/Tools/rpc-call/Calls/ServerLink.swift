@@ -62,7 +62,7 @@ struct ServerLink {
     onOpen: @escaping @Sendable (Int, RPCClient) -> Void
   ) {
     number += 1
-    state = .connecting(until: monotonicMilliseconds() + limit + Self.graceMilliseconds)
+    state = .connecting(until: SystemClock.monotonic.milliseconds + limit + Self.graceMilliseconds)
     var transport = TransportSettings()
     transport.connectTimeoutMilliseconds = limit
     transport.handshakeTimeoutMilliseconds = limit
@@ -133,12 +133,12 @@ struct ServerLink {
     }
     var generator = SystemRandomNumberGenerator()
     let delay = rotation.delayMilliseconds(using: &generator)
-    if delay > 0 { state = .waiting(until: monotonicMilliseconds() + delay) }
+    if delay > 0 { state = .waiting(until: SystemClock.monotonic.milliseconds + delay) }
     return nil
   }
 
   /// Schedules another dial of the same server, without counting a failure.
-  mutating func redial() { state = .waiting(until: monotonicMilliseconds() + 100) }
+  mutating func redial() { state = .waiting(until: SystemClock.monotonic.milliseconds + 100) }
 
   /// Whether another server has not failed since the last answer.
   var hasAlternative: Bool { settings.retryCount > 0 && rotation.failureCount + 1 < settings.servers.count }

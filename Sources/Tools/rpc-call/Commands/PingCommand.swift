@@ -34,7 +34,7 @@ struct PingCommand {
     }
     var reports: [Report?] = settings.servers.map { _ in nil }
     // Looking up a host name has no timeout of its own.
-    let deadline = monotonicMilliseconds() + settings.timeoutMilliseconds * 2 + 250
+    let deadline = SystemClock.monotonic.milliseconds + settings.timeoutMilliseconds * 2 + 250
     while reports.contains(where: { $0 == nil }) {
       let arrived = mailbox.take(until: deadline)
       if arrived.isEmpty { break }
