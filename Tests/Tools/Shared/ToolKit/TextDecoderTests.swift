@@ -46,6 +46,9 @@ import Testing
       ("windows-1251", [0xc6], "Ж"), ("macintosh", [0x9a], "ö"), ("KOI8-R//", [0xf6], "Ж"),
       // The second byte of the first letter is that of a backslash.
       ("Shift-JIS", [0x95, 0x5c, 0x5c, 0x7e, 0x87, 0x40], "表\\~①"),
+      ("iso8859-1", [0x80], "€"), ("ISO_8859-1:1987", [0x80], "€"), ("ms_kanji", [0x5c], "\\"),
+      // EBCDIC has two line ends.
+      ("ibm1047", [0x81, 0x15, 0x82, 0x25], "a\nb\n"),
       // An escape sequence decides what the bytes after it mean.
       ("iso-2022-jp", [0x1b, 0x24, 0x42, 0x46, 0x7c, 0x4b, 0x5c, 0x1b, 0x28, 0x42, 0x46], "日本F"),
       // The last letter waits for an accent until the text ends.
@@ -80,6 +83,10 @@ import Testing
   @Test func anEncodingThatContradictsTheTextIsRefused() {
     #expect(throws: TextFault.foreignMark("UTF-8")) { try decode([0xef, 0xbb, 0xbf, 0x61], as: "latin1") }
     #expect(throws: TextFault.foreignMark("UTF-16")) { try decode([0xff, 0xfe, 0x61, 0], as: "utf-16be") }
+    for name in ["utf-16", "utf-32", "unicode"] {
+      #expect(throws: TextFault.noMark) { try decode(Array("hello world\n".utf8), as: name) }
+      #expect((try? decode([], as: name)) == "")
+    }
     #expect(throws: TextFault.swappedBytes) { try decode([0, 0x61, 0, 0x0a], as: "utf-16le") }
     #expect(throws: TextFault.nul) { try decode([0x61, 0, 0, 0], as: "utf-16le") }
     #expect(throws: TextFault.invalidByte(0x81)) { try decode([0x61, 0x81, 0x61], as: "windows-1252") }
@@ -115,6 +122,17 @@ import Testing
     }
     #expect(count == (framing == .text ? 0 : 20_000))
     #expect(error?.message.hasPrefix("line 20001 of \(path): the byte 0x81 is not WINDOWS-1252") == true)
+  }
+
+  @Test func theLinesBeforeALaterNulAreRead() throws {
+    let folder = TemporaryDirectory()
+    let path = try folder.write("input", Array("id\n1\n2\n\u{0}3\n".utf8))
+    var count = 0
+    let error = #expect(throws: ToolError.self) {
+      var reader = try RecordReader(path: path, framing: .textLines)
+      while try reader.next() != nil { count += 1 }
+    }
+    #expect(count == 3 && error?.message.hasPrefix("line 4 of") == true)
   }
 
   @Test func invalidBytesAreFoundWithTheirLine() {

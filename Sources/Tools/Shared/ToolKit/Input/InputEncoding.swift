@@ -28,9 +28,12 @@ package struct InputEncoding: Equatable, Sendable {
 
   /// As in browsers, Latin-1 and Shift-JIS mean the code pages of Windows, since files with those labels are written in
   /// them. By the standards, `€` would be read as a control character, and the backslash of JSON as `¥`.
+  /// The lists have all names that iconv has for these encodings, without punctuation.
   private static let aliases = [
-    "UTF8": "UTF-8", "LATIN1": "WINDOWS-1252", "LATIN-1": "WINDOWS-1252", "ISO-8859-1": "WINDOWS-1252",
-    "SHIFT-JIS": "CP932", "SHIFT_JIS": "CP932", "SJIS": "CP932",
+    "UTF-8": ["UTF8"], "CP932": ["SJIS", "SHIFTJIS", "MSKANJI", "CSSHIFTJIS"],
+    "WINDOWS-1252": [
+      "LATIN1", "L1", "CSISOLATIN1", "88591", "ISO88591", "ISO885911987", "ISOIR100", "CP819", "IBM819", "OSF00010001",
+    ],
   ]
 }
 
@@ -43,7 +46,8 @@ extension InputEncoding {
       throw ValidationError("//IGNORE and //TRANSLIT are not accepted, because they drop or change characters")
     }
     let plain = words.joined(separator: "/")
-    name = Self.aliases[plain] ?? plain
+    let bare = plain.filter { $0.isLetter || $0.isNumber }
+    name = Self.aliases.first { $0.value.contains(bare) }?.key ?? plain
     // To iconv, an empty name means the encoding of the locale.
     guard self == .utf8 || !name.isEmpty && CharacterConverter(from: self) != nil else {
       throw ValidationError("iconv does not know this encoding; `iconv -l` lists the names")

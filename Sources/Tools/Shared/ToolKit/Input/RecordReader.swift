@@ -233,8 +233,8 @@ public struct RecordReader: ~Copyable {
       } catch {
         let line = Int(self.count) + 1 + (buffer[start..<end] + text).count { $0 == 0x0a }
         let refusal = error.error(line: line, of: name, in: encoding)
-        // In UTF-16, what seems to be a line before the first NUL is none.
-        if text.isEmpty || error == .nul && self.count == 0 { throw refusal }
+        // In UTF-16, what seems to be the first line is none.
+        if text.isEmpty || error == .nul && line <= 2 { throw refusal }
         failure = refusal
       }
     }

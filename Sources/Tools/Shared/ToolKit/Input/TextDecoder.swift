@@ -15,6 +15,7 @@ package struct TextDecoder {
   /// The last byte of UTF-8 so far.
   private var last: UInt8?
   private var isInFirstLine = true
+  private var isEBCDIC = false
   /// Whether the text so far ends with a carriage return; a line feed after it is part of the same line end.
   private var endsWithReturn = false
 
@@ -24,6 +25,9 @@ package struct TextDecoder {
     (ownMark, "UTF-8"),
   ]
   private static let ownMark: [UInt8] = [0xef, 0xbb, 0xbf]
+  /// Lines of EBCDIC end with this byte, which iconv does not turn into a line feed as it does the next one.
+  private static let mainframeLineEnd: UInt8 = 0x15
+  private static let mainframeLineFeed: UInt8 = 0x25
   /// U+0A00, which is no character, but a line feed of UTF-16 whose two bytes were swapped.
   private static let swappedLineFeed: [UInt8] = [0xe0, 0xa8, 0x80]
 
@@ -43,6 +47,7 @@ package struct TextDecoder {
       (beginning, piece) = (nil, start[...])
     }
     var fault: TextFault?
+    if isEBCDIC { piece = piece.map { $0 == Self.mainframeLineEnd ? Self.mainframeLineFeed : $0 }[...] }
     if let converter {
       do { try converter.convert(piece, isLast: isLast, into: &text) } catch { fault = error }
       if let position = Self.find(Self.swappedLineFeed, in: text) {
@@ -73,16 +78,20 @@ package struct TextDecoder {
       converter = CharacterConverter(from: encoding)
       guard converter != nil else { throw .noConverter }
     }
-    guard let mark = Self.marks.first(where: { start.starts(with: $0.bytes) }) else { return }
-    // An encoding either uses its own mark up, or reads it as U+FEFF.
-    var reading: [UInt8] = []
-    let isValid: Bool
-    if encoding == .utf8 {
-      (reading, isValid) = (mark.bytes, true)
-    } else {
-      isValid = (try? CharacterConverter(from: encoding)?.convert(mark.bytes[...], isLast: true, into: &reading)) != nil
+    isEBCDIC = reading(of: [Self.mainframeLineEnd]) == Array("\u{85}".utf8)
+    // An encoding either uses its own mark up, or reads it as U+FEFF. The first kind would take any bytes without a mark.
+    if let mark = Self.marks.first(where: { start.starts(with: $0.bytes) }) {
+      guard [[], Self.ownMark].contains(reading(of: mark.bytes)) else { throw .foreignMark(mark.encoding) }
+    } else if !start.isEmpty, Self.marks.contains(where: { reading(of: $0.bytes) == [] }) {
+      throw .noMark
     }
-    guard isValid, reading.isEmpty || reading == Self.ownMark else { throw .foreignMark(mark.encoding) }
+  }
+
+  /// What the encoding makes of some bytes at the beginning of a text; nil if they are not valid.
+  private func reading(of bytes: [UInt8]) -> [UInt8]? {
+    guard encoding != .utf8 else { return bytes }
+    var text: [UInt8] = []
+    return (try? CharacterConverter(from: encoding)?.convert(bytes[...], isLast: true, into: &text)).map { text }
   }
 
   private mutating func convertLineEnds(_ text: inout [UInt8]) {

@@ -3,6 +3,8 @@ enum TextFault: Error, Equatable {
   case binary(BinaryFormat)
   /// The text begins with the byte order mark of another encoding, which has this name.
   case foreignMark(String)
+  /// The text lacks the byte order mark that its encoding needs.
+  case noMark
   /// A NUL byte stands where UTF-16 and UTF-32 have one.
   case nul
   /// UTF-16 is read with the wrong one of its two byte orders.
@@ -30,6 +32,10 @@ enum TextFault: Error, Equatable {
     case .foreignMark(let other):
       return refusal(
         "the text is not \(name): it begins with the byte order mark of \(other)", hint: advice(other.lowercased()))
+    case .noMark:
+      return refusal(
+        "the text does not begin with the byte order mark of \(name)",
+        hint: "for UTF-8, leave out --encoding; otherwise name the byte order, as in --encoding utf-16le")
     case .nul:
       return refusal(
         "a NUL byte shows that the text is not \(name): it is UTF-16 or UTF-32, or was cut off",
