@@ -122,7 +122,7 @@ struct InviteCommand: AuditedCommand {
       if options.json { try output.line(.object(object(item, state: state))) }
       let user = item.user.map { user in
         let key = options.text(user)
-        let remark = awaited.contains(user) ? ", which will join once it runs" : ""
+        let remark = awaited.contains(user) ? ", which has not joined yet" : ""
         return Table.Cell(nodes.beside(key) + remark, brief: (nodes.name(user) ?? BriefText.shortKey(key)) + remark)
       }
       table.add(cells: [

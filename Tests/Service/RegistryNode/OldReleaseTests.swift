@@ -1,9 +1,13 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import Glibc
+import HypercoreCrypto
 import Registry
-import RegistryNode
+import TestSupport
 import Testing
+
+@testable import RegistryNode
 
 /// Members that run a release before ``OldestRelease``.
 @Suite struct OldReleaseTests {
@@ -29,6 +33,29 @@ import Testing
     let before = all.filter { $0 < DatabaseOperation.Common.resolve.rawValue }
     #expect(try isRefused(software: "hypertools", operations: before), "a program that names no release")
     #expect(try !isRefused(software: nil, operations: nil), "a JavaScript node")
+  }
+
+  /// The notes of 0.5.0 lack the last three fields.
+  @Test func anOldStageIsAProblem() throws {
+    let directory = TemporaryDirectory()
+    let stages = try NodeStage.allCases.map { try StageNotes($0, directory: directory.path) }
+    for stage in stages { stage.write(StageNote()) }
+    #expect(NodeStage.waits(directory: directory.path).isEmpty)
+
+    let body = Array(StageNote().encoded().dropLast(3))
+    let bytes = Writer.bytes {
+      $0.fixed32(Blake2b.hash([body]))
+      $0.buffer(body)
+    }
+    let file = open(NodeStage.order.path(in: directory.path), O_WRONLY)
+    defer { close(file) }
+    try #require(pwrite(file, bytes, bytes.count, 16) == bytes.count)
+    let waits = withExtendedLifetime(stages) { NodeStage.waits(directory: directory.path) }
+    #expect(waits.map(\.reason) == ["old-release"] && waits.first?.isLasting == true)
+
+    var member = LiveStatus.Node(key: Fixed32(), card: nil)
+    member.voteObstacle = VoteObstacle(reason: "old-release", isLasting: false)
+    #expect(member.runsOldRelease)
   }
 
   @Test func aMemberIsAProblemUntilItIsUpgraded() throws {

@@ -129,11 +129,14 @@ extension NodeReport {
   }
 
   private func joiningText(_ node: LiveStatus.Node, _ options: OutputOptions) -> String {
+    let key = options.text(node.key)
+    if node.runsOldRelease {
+      return advise("\(key): upgrade that node first, because it runs a release before \(OldestRelease.version)")
+    }
     // A successor often has the name of a lost member, which `add-writer` would keep.
     let lost = status.members.first {
       !$0.member.isRemoved && nodes.presence($0.key) == .silent && nodes.name($0.key) == node.name
     }
-    let key = options.text(node.key)
     let advice =
       lost.map {
         "`registry-admin rotate \(options.text($0.key)) \(key)` replaces the "

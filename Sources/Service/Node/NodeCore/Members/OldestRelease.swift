@@ -15,7 +15,9 @@ package enum OldestRelease {
 extension LiveStatus.Node {
   /// Whether the node's last heartbeat shows a release before ``OldestRelease``. False for a node that sends no heartbeats,
   /// such as a JavaScript member.
-  var runsOldRelease: Bool {
+  package var runsOldRelease: Bool {
+    // A node in stages reports an old stage `order` as the reason why it cannot vote.
+    if voteObstacle?.reason == NodeStatus.Reason.oldRelease.rawValue { return true }
     // A program that embeds a node may name no release, so only its operations show its age.
     if operations?.contains(OldestRelease.operation.rawValue) == false { return true }
     guard let words = software?.split(separator: " "), words.count > 1, words[0] == "hypertools" else { return false }

@@ -36,8 +36,8 @@ struct MemberLiveness {
   /// Reports the other indexers that are up, but cannot vote. Nothing else shows that before their votes are needed.
   private func missingVotes(_ name: (Fixed32) -> String) -> [NodeWait] {
     status.otherMembers.filter { $0.presence == .up && status.base.indexers.contains($0.key) }.compactMap { node in
-      // A missing program is reported with its name.
-      guard let obstacle = node.voteObstacle, obstacle.isLasting,
+      // A missing program and an old release have reports of their own.
+      guard let obstacle = node.voteObstacle, obstacle.isLasting, !node.runsOldRelease,
         NodeStatus.Reason(rawValue: obstacle.reason) != .missingProgram
       else { return nil }
       return NodeWait(

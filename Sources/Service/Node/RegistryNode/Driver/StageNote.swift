@@ -44,7 +44,7 @@ extension StageNote: CompactCodable {
     }
     writer.uint64(survey.time)
     writer.buffer(survey.answer)
-    // Add new fields at the end, where readers ignore them, so that stages can be upgraded one by one.
+    // Add new fields at the end, and keep reading the notes of the last release, which lack them.
     writer.bool(holdsWrites)
     writer.uint(demand?.permit?.length ?? 0)
     writer.uint(demand?.permit?.delayMilliseconds ?? 0)

@@ -76,18 +76,21 @@ package final class StageNotes {
         guard count > 0 else { break }
         var bytes = [UInt8](repeating: 0, count: min(count, 16 << 20))
         _ = pread(descriptor, &bytes, bytes.count, off_t(offset))
-        if let note = decode(bytes) { return note }
+        if let note = decode(bytes, of: stage) { return note }
         sched_yield()
       }
       return StageNote()
     }
   }
 
-  private static func decode(_ bytes: [UInt8]) -> StageNote? {
+  private static func decode(_ bytes: [UInt8], of stage: NodeStage) -> StageNote? {
     var reader = Reader(bytes.span.bytes)
     guard let hash = try? reader.fixed32(), let body = try? reader.buffer(), hash == Blake2b.hash([body]) else {
       return nil
     }
-    return (try? StageNote(decoding: body)) ?? StageNote()
+    if let note = try? StageNote(decoding: body) { return note }
+    // Notes only grow, so a whole note that ends too early is from an old release. Heartbeats show only the release of `peers`.
+    let text = "a restart of the stage \(stage.rawValue), which runs a release before \(OldestRelease.version)"
+    return StageNote(waits: [NodeWait(.oldRelease, text)])
   }
 }
