@@ -78,6 +78,8 @@ package final class ReplicaManager {
   /// The logs in which a reader has found blocks missing or damaged.
   private var logsToRecheck: Set<Fixed32> = []
   private var failure: String?
+  /// The block of the view at which the last tick has stopped, because the block had to be fetched; nil after other ticks.
+  private var missingBlock: (index: UInt64, hasArrived: Bool)?
   private var (now, lastTick): (UInt64, UInt64) = (0, 0)
 
   private var node: RegistryNode { sharing.node }
@@ -125,6 +127,8 @@ package final class ReplicaManager {
   package func look(at now: UInt64) {
     self.now = now
     if keepsFiles { models.plain.noteChange(at: now) }
+    // A tick would only stop at the same block.
+    guard missingBlock?.hasArrived != false else { return }
     wake(at: max(now, lastTick + Self.lookMilliseconds / (longPolls.nextDeadline == nil ? 1 : 4)))
   }
 
@@ -185,10 +189,20 @@ package final class ReplicaManager {
 
   // MARK: Ticks
 
+  /// Runs a tick at once if the last tick has stopped at a block that is now stored. After a fast-forward, the catalog
+  /// fetches the view's tree block by block, and should not rest after each.
+  ///
+  /// - Returns: whether the node has appended to its log.
+  package func resumeRead(at now: UInt64) -> Bool {
+    guard missingBlock?.hasArrived == true else { return false }
+    nextDeadline = now
+    return expire(at: now)
+  }
+
   /// Runs a tick if one is due. Returns whether the node has appended to its log.
   package func expire(at now: UInt64) -> Bool {
     guard let time = nextDeadline, time <= now else { return false }
-    (self.now, lastTick, nextDeadline) = (now, now, nil)
+    (self.now, lastTick, nextDeadline, missingBlock) = (now, now, nil, nil)
     defer {
       longPolls.answer(at: now)
       wake(at: longPolls.nextDeadline)
@@ -367,7 +381,11 @@ package final class ReplicaManager {
     } catch LogError.blockNotAvailable(let index, let length) {
       let core = keepsFiles ? models.viewKey.flatMap { replicator.core(discoveryKey(of: $0)) } : nil
       if let core, index < core.log.length, try !core.log.has(index) {
-        core.get(index) { [weak self] _ in self?.wake(at: 0) }
+        missingBlock = (index, false)
+        core.get(index) { [weak self] _ in
+          if self?.missingBlock?.index == index { self?.missingBlock?.hasArrived = true }
+          self?.wake(at: 0)
+        }
       }
       throw LogError.blockNotAvailable(index: index, length: length)
     }

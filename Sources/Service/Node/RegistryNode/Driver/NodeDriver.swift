@@ -265,6 +265,7 @@ public final class NodeDriver {
       replicator.flush()
       return false
     }
+    if retryTime == nil, copies?.resumeRead(at: now) == true { committed(at: now) }
   }
 
   /// Tells peers about a commit that the node made itself.
