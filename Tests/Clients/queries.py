@@ -3,9 +3,12 @@
 queries.py table SEED          prints a table as CSV
 queries.py ask SEED COUNT URL  asks the node that has loaded it as the collection `t`
 queries.py entries SEED COUNT URL  compares the doors to the entries of a registry with `list-entry`
+
+HTTP requests carry the token in $READ_TOKEN.
 """
 import csv
 import json
+import os
 import sqlite3
 import subprocess
 import sys
@@ -46,7 +49,8 @@ def tool(*words):
 
 
 def fetch(url, body=None):
-    request = urllib.request.Request(url, body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+    headers = {"Content-Type": "application/json", "Authorization": f"Bearer {os.environ['READ_TOKEN']}"}
+    request = urllib.request.Request(url, body and json.dumps(body).encode(), headers)
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
         return json.load(response)
 
