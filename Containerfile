@@ -35,4 +35,4 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD ["curl", "-fsS", "--noproxy", "*", "http://127.0.0.1:8080/ready"]
-CMD ["registry-admin", "run", "--private", "--drives", "--http", "0.0.0.0:8080"]
+CMD ["registry-admin", "run", "--drives", "--http", "0.0.0.0:8080"]

@@ -1,6 +1,6 @@
 # Three nodes behind Caddy, at http://localhost:8080 and https://localhost. See docs/reference/containers.md.
 #   docker compose up --wait
-#   docker compose exec a registry-admin grant me
+#   docker compose exec a registry-admin grant me --right write
 name: hypertools
 
 x-tool: &tool
@@ -13,7 +13,7 @@ x-tool: &tool
 
 x-node: &node
   <<: *tool
-  command: registry-admin run --cluster a,b,c --cluster-secret /secret/cluster --private --drives --http 0.0.0.0:8080
+  command: registry-admin run --cluster a,b,c --cluster-secret /secret/cluster --drives --http 0.0.0.0:8080
   depends_on:
     secret: {condition: service_completed_successfully}
   restart: unless-stopped
@@ -43,7 +43,7 @@ services:
     hostname: a
     # One node backs up the whole cluster. With its secrets, a restored cluster keeps its key, history and trash.
     command: >-
-      registry-admin run --cluster a,b,c --cluster-secret /secret/cluster --private --drives --http 0.0.0.0:8080
+      registry-admin run --cluster a,b,c --cluster-secret /secret/cluster --drives --http 0.0.0.0:8080
       --backup /backups/hub --backup-secrets --keep-backups 30d
     volumes: ["data-a:/data", "secret:/secret:ro", "backups:/backups"]
   b:

@@ -46,7 +46,6 @@ spec:
             - run
             - --cluster=hypertools-0.hypertools-peers,hypertools-1.hypertools-peers,hypertools-2.hypertools-peers
             - --cluster-secret=/secret/cluster
-            - --private
             - --drives
             - --http=0.0.0.0:8080
             - --backup=/backups/hub

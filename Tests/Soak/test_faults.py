@@ -18,7 +18,7 @@ from soak.scenario import Scenario
 
 # Scripts that stand in for tools. Each does its wrong, or goes on to the real one.
 FAULTY = {
-    "registry-admin": 'for word; do shift; [ "$word" = --private ] || set -- "$@" "$word"; done',
+    "registry-admin": 'for word; do shift; [ "$word" != private ] || word=public; set -- "$@" "$word"; done',
     "rpc-call": """case $* in
         *--batch*) sed 's/.*/{"ok":true}/'; exit ;;
         *put-entry*probe*) "$real" "$@" && "$real" "$1" "$2" "$3" "$4" delete-entry '{"name":"probe"}'; exit 0 ;;

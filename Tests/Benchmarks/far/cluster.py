@@ -70,7 +70,7 @@ class Cluster:
     def add(self) -> Node:
         """Starts a node, which is not a member yet."""
         store, log, relay = fresh("store"), Path(fresh("log")), self.links.open()
-        joining = ["--bootstrap", self.base] if self.base else []
+        joining = ["--bootstrap", self.base] if self.base else ["--public"]
         keys = json.loads(tool("registry-admin", "init", "--json", "--store", store, *joining))
         self.base = keys["baseKey"]
         with log.open("w") as output:

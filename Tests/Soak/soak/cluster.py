@@ -66,8 +66,9 @@ class Cluster:
             if self.nodes:
                 self.invite(node, random.choice(self.nodes))
             else:
-                self.admin(node, "init", *["--private"] * self.scenario.private,
-                           *["--schema", str(DATABASE / "schema.json")] * (self.scenario.database == "own"))
+                self.admin(node, "init", *["--schema", str(DATABASE / "schema.json")] * (self.scenario.database == "own"))
+                # With --old, the founder is of another release, and the releases differ in their default.
+                self.admin(node, "privacy", "private" if self.scenario.private else "public")
                 self.install_program(node)
             self.add(node)
 

@@ -10,7 +10,7 @@ final class IdleNode {
   init(_ workspace: Workspace, dht: DHTProgram? = nil) throws {
     self.dht = dht
     let (store, log) = (workspace.fresh("store"), workspace.fresh("log"))
-    guard try Program(workspace.tools + "/registry-admin", ["init", "--store", store]).wait() == 0 else {
+    guard try Program(workspace.tools + "/registry-admin", ["init", "--public", "--store", store]).wait() == 0 else {
       throw BenchError("init failed")
     }
     server = try RunningProgram(

@@ -30,13 +30,13 @@ final class FileServers {
     (ours, nginx) = ("http://127.0.0.1:\(ports.0)/bench/model/resolve/main/file", "http://127.0.0.1:\(ports.1)/file")
     try run("mkdir '\(folder)' && cat '\(files.folder)'/* >'\(folder)/file'")
     workspace.drop(files.folder)
-    try run("'\(workspace.tools)/registry-admin' init --store '\(store)'")
+    try run("'\(workspace.tools)/registry-admin' init --public --store '\(store)'")
     node = try RunningProgram(
       workspace.tools + "/rpc-serve",
       [
         "--store", store, "--drives", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:\(ports.0)", "--upstream",
         upstream, "--upstream-allow", "far/*", "--https", "127.0.0.1:\(ports.2)", "--tls-certificate", certificate,
-        "--tls-key", key, "--http-read", "anyone",
+        "--tls-key", key,
       ], errors: log)
     try node.wait(until: "listening http", in: log)
     try run("'\(workspace.tools)/hc-drive' publish --store '\(store)' '\(folder)' bench/model && sync")

@@ -34,12 +34,12 @@ final class RegistryCluster {
     stores = (0..<3).map { workspace.fresh("store-\($0)") }
     for store in stores {
       let log = workspace.fresh("init")
-      let bootstrap = keys.first.map { "--bootstrap \($0)" } ?? ""
+      let bootstrap = keys.first.map { "--bootstrap \($0)" } ?? "--public"
       let command = "exec '\(admin)' init --storage '\(store)' \(bootstrap) >'\(log)'"
       guard try Program("/bin/sh", ["-c", command]).wait() == 0 else { throw BenchError("init failed") }
       keys.append(try Self.value(of: "Local key: ", in: readText(log)))
       let errors = workspace.fresh("server")
-      var (program, words) = (server, [String]())
+      var (program, words) = (server, ["--open-write"])
       if isStaged, peers.isEmpty {
         servers += try Self.startOrderAndCalls(of: store, workspace)
         (program, words) = (workspace.tools + "/hc-log", ["replicate", "--live", "--base"])
@@ -80,7 +80,7 @@ final class RegistryCluster {
   }
 
   private static func startOrderAndCalls(of store: String, _ workspace: Workspace) throws -> [RunningProgram] {
-    try ["ab-linearize' follow", "rpc-serve' --calls-only"].map { stage in
+    try ["ab-linearize' follow", "rpc-serve' --calls-only --open-write"].map { stage in
       let errors = workspace.fresh("stage")
       let command = "exec '\(workspace.tools)/\(stage) --storage '\(store)' --ready-fd 3 3>&2"
       let program = try RunningProgram("/bin/sh", ["-c", command], errors: errors)

@@ -32,7 +32,7 @@ final class ToolNode {
   init(_ workspace: Workspace, joining base: String? = nil) throws {
     let store = workspace.fresh("node")
     let tools = Tools(folder: workspace.tools, scratch: store)
-    let joining = base.map { ["--base", $0] } ?? []
+    let joining = base.map { ["--base", $0] } ?? ["--public"]
     let keys = try JSON(parsing: tools.run("registry-admin", ["init", "--json", "--store", store] + joining))
     guard let baseKey = keys["baseKey"]?.string, let localKey = keys["localKey"]?.string else {
       throw BenchError("init has printed no keys")
@@ -47,7 +47,7 @@ final class ToolNode {
   /// Starts the node, and returns when it listens. The node dials the peers, and nobody dials its port after a restart.
   func start(peers: [String]) throws {
     let log = store + ".log"
-    let options = ["--store", store, "--listen", "127.0.0.1:0", "--advertise", "none"]
+    let options = ["--store", store, "--listen", "127.0.0.1:0", "--advertise", "none", "--open-write"]
     let running = try RunningProgram(
       tools.folder + "/rpc-serve", options + peers.flatMap { ["--peer", $0] }, errors: log)
     self.running = running
