@@ -174,7 +174,9 @@ private enum Table {
       stride(from: 0, to: count, by: 1_000).lazy.map { first in
         "{\"changes\":[\((first..<first + 1_000).map(change).joined(separator: ","))]}"
       }, to: lines)
-    guard try Program(workspace.tools + "/registry-admin", ["init", "--public", "--store", store, "--schema", schema]).wait() == 0
+    guard
+      try Program(workspace.tools + "/registry-admin", ["init", "--public", "--store", store, "--schema", schema])
+        .wait() == 0
     else { throw BenchError("init failed") }
     let (server, name) = try serve(store, workspace)
     let words = ["--server", name, "--timeout", "30m", "--batch", "write"]
@@ -192,7 +194,8 @@ private enum Table {
     let log = workspace.fresh("log")
     let server = try RunningProgram(
       workspace.tools + "/rpc-serve",
-      ["--store", store, "--listen", "127.0.0.1:0", "--open-write"] + (http ? ["--http", "127.0.0.1:0"] : []), errors: log)
+      ["--store", store, "--listen", "127.0.0.1:0", "--open-write"] + (http ? ["--http", "127.0.0.1:0"] : []),
+      errors: log)
     try server.wait(until: "@", in: log)
     return (server, String(try readText(log).split(whereSeparator: \.isWhitespace).first { $0.contains("@") } ?? ""))
   }

@@ -114,18 +114,9 @@ import Transport
     try server.stop()
   }
 
-  /// The address means this machine, but the tool takes it for one that others use.
-  @Test func strangersMayWriteOnlyWhenTheOperatorSaysSo() async throws {
-    let store = try Store.withRegistry()
-    try await expectingSilence { port in
-      let result = try store.run("rpc-serve", ["--listen", "unix:s", "--dht", "0.0.0.0:\(port)"])
-      #expect(result.status == 2 && result.messages.contains("--allow-write"), "\(result.messages)")
-    }
-  }
-
   @Test func peersAndViewsAreFoundByTheirKeys() async throws {
     let node = try DHTProcess()
-    let first = try Store.withRegistry()
+    let first = try Store.withRegistry("--public")
     let server = try await server(first, node)
     #expect(try rpcCall(["--server", name(server), "--dht", node.address, "put-entry", entry]).status == 0)
     let status = try JSON(parsing: first.run("registry-admin", ["status", "--json"]).output)

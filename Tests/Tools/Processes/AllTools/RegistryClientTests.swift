@@ -48,7 +48,7 @@ import Transport
 
   @Test func methodsOfAnyDatabaseTakeJSON() async throws {
     let server = try Server(.withRegistry())
-    let client = try await RegistryClient.connect(to: try #require(PeerAddress(server.name)))
+    let client = try await RegistryClient.connect(to: try #require(PeerAddress(server.name)), keyPair: Tester.keyPair)
     let record: JSON = ["name": "a", "type": "text", "driveKey": .string(String(repeating: "0", count: 64))]
     let write: JSON = ["changes": [["put": "entry", "record": record, "ifAbsent": true]]]
     let ticket = try await client.call("write", json: write)

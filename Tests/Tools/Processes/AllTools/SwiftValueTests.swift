@@ -105,7 +105,7 @@ import Transport
   }
 
   @Test func valuesOfEveryTypeComeOutAsTheyWentIn() async throws {
-    let (folder, writer) = (TemporaryDirectory(), KeyPair.random())
+    let (folder, writer) = (TemporaryDirectory(), Tester.keyPair)
     var configuration = DatabaseNode.Configuration(directory: folder.path + "/store", schema: Self.schema)
     (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
     let node = try await DatabaseNode.start(configuration)
@@ -122,7 +122,7 @@ import Transport
       expected.append(json)
     }
     let arguments = ["--server", "\(node.addresses[0])", "list-sample"]
-    let shown = try JSON(parsing: Command(Command.tool("rpc-call"), arguments).run().output)["records"]?.array ?? []
+    let shown = try JSON(parsing: rpcCall(arguments).output)["records"]?.array ?? []
     expected.sort { $0["id"]?.string ?? "" < $1["id"]?.string ?? "" }
     #expect(shown.count == expected.count)
     for (record, wanted) in zip(shown, expected) { #expect(record.sortedByName.text() == wanted.sortedByName.text()) }

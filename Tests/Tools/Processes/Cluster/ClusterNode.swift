@@ -49,7 +49,7 @@ final class ClusterNode {
     // The tests say who reaches whom.
     let arguments =
       ["--listen", port.address, "--advertise", "none", "--ack-interval", "10ms"]
-      + peers.flatMap { ["--peer", $0.name] } + options
+      + peers.flatMap { ["--peer", $0.name] } + Tester.options + options
     let server = try Server(store, running: store.command("rpc-serve", arguments, environment: environment))
     self.server = server
     serverKey = server.key

@@ -21,7 +21,7 @@ final class RpcServer {
   var port: Int { Int(address.split(separator: ":").last ?? "") ?? 0 }
 
   func call(_ arguments: String..., input: String = "") throws -> Command.Result {
-    try rpcCall(["--server", name] + arguments, input: Array(input.utf8))
+    try rpcCall(["--server", name] + arguments, input: Array(input.utf8), environment: ["HYPERTOOLS_IDENTITY": ""])
   }
 }
 
@@ -39,18 +39,18 @@ extension RunningCommand {
   }
 }
 
-/// Runs `rpc-call` without the user's settings.
+/// Runs `rpc-call` as the ``Tester``, without the user's settings.
 func rpcCall(
   _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:], folder: String? = nil
 ) throws -> Command.Result {
   try rpcCommand(arguments, input: input, environment: environment, folder: folder).run()
 }
 
-/// The command `rpc-call` without the user's settings.
+/// The command `rpc-call` as the ``Tester``, without the user's settings.
 func rpcCommand(
   _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:], folder: String? = nil
 ) throws -> Command {
-  let variables = callerEnvironment.merging(environment) { $1 }
+  let variables = callerEnvironment.merging(["HYPERTOOLS_IDENTITY": Tester.identity]) { $1 }.merging(environment) { $1 }
   return Command(try Command.tool("rpc-call"), arguments, input: input, environment: variables, folder: folder)
 }
 

@@ -88,7 +88,8 @@ import Testing
     for (arguments, page) in [
       (["--ping"], "rpc-call.1"), (["status"], "rpc-call.1"), (["node-status"], "rpc-serve.1"),
     ] {
-      let result = try store.run("rpc-call", ["--json", "--server", server.name] + arguments)
+      let result = try store.run(
+        "rpc-call", ["--json", "--identity", Tester.identity, "--server", server.name] + arguments)
       try expectNamed(result, on: page, "rpc-call " + arguments.joined(separator: " "))
     }
     try server.stop()

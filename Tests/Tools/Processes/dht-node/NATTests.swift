@@ -12,7 +12,7 @@ struct NATTests {
       "\(checkout)/Tests/Tools/nat-lab" "$(cat <<'end'
       # node NAME [OPTION…]: starts a node on that machine, and sets $key.
       node() {
-        on $1 registry-admin run --store "$@" --open-write >$1.log 2>&1 &
+        on $1 registry-admin run --store "$@" >$1.log 2>&1 &
         await grep -E '^listening \\w+$' $1.log; key=$(sed -n 's/^listening \\(\\w*\\)$/\\1/p' $1.log)
       }
       reachable() {
@@ -102,7 +102,7 @@ struct NATTests {
       """
       dht 1; machine a 101 open; : >hosts; mount --bind hosts /etc/hosts
       export HYPERTOOLS_DHT=first.test
-      on a registry-admin run --store a --open-write >a.log 2>&1 &
+      on a registry-admin run --store a >a.log 2>&1 &
       dht-node run --listen 10.91.0.2 2>second.log &
       await grep 'reachable: no' a.log; await grep ^listening second.log
       grep -l 'warning: no IPv4 address is known for first.test' a.log second.log | wc -l

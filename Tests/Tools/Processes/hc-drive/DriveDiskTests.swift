@@ -33,7 +33,7 @@ import Testing
   @Test func aNodeWarnsInTimeAndDeletesOnAFullDisk() throws {
     let result = try run(
       """
-      . "\(checkout)/Tests/Tools/functions"
+      . "\(checkout)/Tests/Tools/functions"; tester
       member a --drives; ln -s disk/store b; member b --drives --http unix:web --bootstrap $_base; indexers a b
       problems() { registry-admin status --store b --json | jq -r '[.problems[].reason] | join(" ")'; }
       head -c 16M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null; problems
@@ -51,7 +51,7 @@ import Testing
   @Test func aDiskThatTheDatabaseHasFilledCanBeFreed() throws {
     let result = try run(
       """
-      . "\(checkout)/Tests/Tools/functions"
+      . "\(checkout)/Tests/Tools/functions"; tester
       ln -s disk/store a; member a --drives; head -c 14M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
       put() {
         head -c $2 /dev/urandom | base64 -w 0 >text
@@ -68,7 +68,7 @@ import Testing
   @Test func copiesThatOthersHoldGiveWayToTheDatabase() throws {
     let result = try run(
       """
-      . "\(checkout)/Tests/Tools/functions"
+      . "\(checkout)/Tests/Tools/functions"; tester
       mkdir -m 700 disk/store; ln -s disk/store b
       member a --drives; member b --drives --bootstrap $_base; member c --drives; indexers a b c
       files() { find b/files -type f -size +4M | wc -l; }; has() { test $(files) = $1; }
@@ -87,8 +87,8 @@ import Testing
   @Test func refusalsAndTheStatusNameTheTrash() throws {
     let result = try run(
       """
-      . "\(checkout)/Tests/Tools/functions"
-      mkdir -m 700 disk/node; ln -s disk/node a; member a --drives --open-write
+      . "\(checkout)/Tests/Tools/functions"; tester
+      mkdir -m 700 disk/node; ln -s disk/node a; member a --drives
       head -c 14M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
       rpc-call -q --store a --wait-signed delete-entry '{"name":"me/m"}' >/dev/null
       await sh -c "registry-admin status -s a | grep 'space on the disk.*the trash uses up to 14 MiB'"

@@ -6,7 +6,7 @@ import Testing
   private func compact(count: Int, byteCount: Int, after event: String) throws {
     let store = Store()
     let script = """
-      . "\(checkout)/Tests/Tools/functions"
+      . "\(checkout)/Tests/Tools/functions"; tester
       mkdir disk; mount -t tmpfs -o size=150m none disk
       export HYPERTOOLS_STORE=disk/store HYPERTOOLS_TIMEOUT=2m
       fill() { cat /dev/zero >disk/filler 2>/dev/null; }

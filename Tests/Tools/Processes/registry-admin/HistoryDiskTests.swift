@@ -8,7 +8,7 @@ import Testing
   private func messages(after preparation: String) throws -> [String] {
     let store = Store()
     let script = """
-      . "\(checkout)/Tests/Tools/functions"
+      . "\(checkout)/Tests/Tools/functions"; tester
       mkdir disk; mount -t tmpfs -o size=64m none disk
       export HYPERTOOLS_STORE=disk/store HYPERTOOLS_TIMEOUT=2m
       serve registry-admin run --drives

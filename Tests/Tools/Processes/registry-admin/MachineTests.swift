@@ -26,7 +26,7 @@ struct MachineTests {
         for n in north south west; do
           machine $n $((++number)) firewall; on $n nft insert rule ip edge in tcp dport 9737 accept
         done
-        start north --private --listen 0.0.0.0:9737 --rights rights; base=$(shows north .baseKey | tr -d '"')
+        start north --listen 0.0.0.0:9737 --rights rights; base=$(shows north .baseKey | tr -d '"')
         start south --join $(invite); start west --join $(invite)
         meet; put north 1 10.91.0.101:9737; echo $?
         on north rpc-call --base $base --server 10.91.0.103:9737 list-entries; echo $?
@@ -44,7 +44,7 @@ struct MachineTests {
     let result = try NATTests.run(
       Self.functions + """
         dht 4; unset HYPERTOOLS_DHT; machine north 101 cone; machine south 102 cone; machine west 103 firewall
-        start north --private --dht 10.91.0.1 --rights rights; base=$(shows north .baseKey | tr -d '"')
+        start north --dht 10.91.0.1 --rights rights; base=$(shows north .baseKey | tr -d '"')
         await grep -E '^listening \\w+$' north.log
         start south --join $(invite); start west --join $(invite)
         meet; put north 1 127.0.0.1:9737; echo $?

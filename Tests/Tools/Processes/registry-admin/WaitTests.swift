@@ -200,9 +200,9 @@ import Testing
         export HYPERTOOLS_STORE=disk/store
         registry-admin init >/dev/null
         mkfifo ready
-        rpc-serve --listen unix:socket --open-write --ready-fd 3 2>log 3>ready & server=$!
+        rpc-serve --listen unix:socket --allow-write \(Tester.key) --ready-fd 3 2>log 3>ready & server=$!
         read answer <ready
-        export HYPERTOOLS_SERVER=$(sed -n "s/^listening //p" log)
+        export HYPERTOOLS_IDENTITY=\(Tester.identity) HYPERTOOLS_SERVER=$(sed -n "s/^listening //p" log)
         ab-linearize status --check >/dev/null; echo $?
         head -c 8000000 /dev/zero >disk/ballast 2>/dev/null
         ab-linearize status --check >text; echo $?

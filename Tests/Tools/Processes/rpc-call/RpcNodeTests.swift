@@ -12,7 +12,7 @@ import Testing
 
     init(_ store: Store) throws {
       self.store = store
-      let arguments = ["--listen", "unix:" + store.folder.file("socket")]
+      let arguments = ["--listen", "unix:" + store.folder.file("socket")] + Tester.options
       process = try store.command("rpc-serve", arguments).start()
       try process.wait { _, errors in errors.hasPrefix("listening ") && errors.contains("\n") }
       server = String(decoding: process.errors, as: UTF8.self).split(separator: "\n")[0].dropFirst(10).description

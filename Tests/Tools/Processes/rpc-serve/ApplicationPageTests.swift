@@ -24,7 +24,7 @@ struct ApplicationPageTests {
   @Test func pageOfTheNamedOriginWritesAndFollowsButAnotherCannot() throws {
     // A second node only supplies a document, which the browser reaches under two names.
     let (store, siteStore) = (try Store.withRegistry(), try Store.withRegistry())
-    let site = try Server(siteStore, ["--http", "127.0.0.1:0", "--http-read", "anyone"])
+    let site = try Server(siteStore, ["--http", "127.0.0.1:0"])
     let port = try #require("\(site.web())".split(separator: ":").last)
     let server = try Server(store, ["--http", "127.0.0.1:0", "--http-app-origin", "http://models.example:\(port)"])
     let token = try #require(store.shell("registry-admin grant -q ann --right write").lines.last)

@@ -12,9 +12,9 @@ import Transport
   private static let entry = "{\"driveKey\":\"\(drive)\",\"type\":\"text\",\"owner\":\"zoë\"}"
   private static let authorization = ["Authorization": "Bearer \(token)"]
 
-  /// A server on loopback ports, with one token that may write.
+  /// A server on loopback ports, with one token that may write. Most requests here have no token, so it is public.
   private func server(_ store: Store? = nil, _ arguments: [String] = []) throws -> Server {
-    let store = try store ?? .withRegistry()
+    let store = try store ?? .withRegistry("--public")
     let tokens = try store.folder.write("tokens", Array("write \(Self.token) test\n".utf8))
     chmod(tokens, 0o600)
     return try Server(store, ["--http", "127.0.0.1:0", "--http-tokens", tokens] + arguments)
@@ -142,7 +142,7 @@ import Transport
   }
 
   @Test(arguments: [true, false]) func filesAreListedOnlyOfSharedDrives(isShared: Bool) throws {
-    let store = try Store.withRegistry()
+    let store = try Store.withRegistry("--public")
     let server = try server(store, isShared ? ["--drives"] : [])
     let key = try #require(store.drive("create", "drive").lines.first)
     _ = try store.shell("echo one | hc-drive put drive a; hc-drive ln drive a b")
@@ -163,7 +163,7 @@ import Transport
   }
 
   @Test func nodesTellEachOtherWhatTheyWaitFor() throws {
-    let (founder, store) = (try Store.withRegistry(), Store())
+    let (founder, store) = (try Store.withRegistry("--public"), Store())
     let first = try server(founder)
     let base = try #require(JSON(parsing: founder.admin("status", "--json").output)["baseKey"]?.string)
     #expect(try store.run("registry-admin", ["init", "--bootstrap", base]).status == 0)

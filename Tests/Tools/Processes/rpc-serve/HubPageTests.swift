@@ -8,7 +8,7 @@ import Testing
   private let web: String
 
   init() throws {
-    store = try Store.withRegistry()
+    store = try Store.withRegistry("--public")
     server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
     web = try "http://\(server.web())"
   }
@@ -158,7 +158,7 @@ import Testing
       "echo '![logo](a.gif)' >files/README.md; echo 1 >files/a.gif; for n in a b; do hc-drive publish files far/$n; done"
     )
     let near = try Server(
-      Store.withRegistry(), ["--http", "127.0.0.1:0", "--drives", "--upstream", web, "--upstream-allow", "*"])
+      Store.withRegistry("--public"), ["--http", "127.0.0.1:0", "--drives", "--upstream", web, "--upstream-allow", "*"])
     for (name, file) in [("far/a", "README.md"), ("far/b", "a.gif")] {
       try #require(near.store.drive("mirror", name, "--upstream", web, "--exclude", file).status == 0)
     }
@@ -174,7 +174,7 @@ import Testing
 
   @Test func mirrorNamesItsUpstreamAndWhatItLacks() throws {
     let commit = try run("echo 1 >files/weights; publish far/a 'license: mit'")[0]
-    let near = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0", "--drives"])
+    let near = try Server(Store.withRegistry("--public"), ["--http", "127.0.0.1:0", "--drives"])
     let result = try near.store.drive("mirror", "far/a", "--upstream", web, "--exclude", "weights")
     try #require(result.status == 0, "\(result.messages)")
     try Browser.expect("http://\(near.web())", shows: [">partial mirror<", ">mit</td>"])

@@ -17,7 +17,7 @@ import Testing
 
   init() throws {
     let store = Store()
-    try #require(try store.run("registry-admin", ["init", "--private"]).status == 0)
+    try #require(try store.run("registry-admin", ["init"]).status == 0)
     server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
     let result = try store.shell(
       #"""
@@ -27,7 +27,7 @@ import Testing
         hc-drive publish -q files "$1" --tag v1 -m "$2"
       }
       registry-admin grant -q nlp-ci --right read:base/ --right write:nlp/
-      token=$(registry-admin grant -q operator); echo "$token"
+      token=$(registry-admin grant -q operator --right write); echo "$token"
       ask() { curl -fs -H "Authorization: Bearer $token" "http://\#(try server.web())/$1" "${@:2}"; }
       secret=vision/\#(Self.secretName)
       {

@@ -22,7 +22,8 @@ import Transport
 
   @Test func connectionsWaitForFreeDescriptors() async throws {
     let store = try Store.withRegistry()
-    let server = try Server(store, running: limited(store.command("rpc-serve", ["--listen", "127.0.0.1:0"]), to: 40))
+    let server = try Server(
+      store, running: limited(store.command("rpc-serve", ["--listen", "127.0.0.1:0"] + Tester.options), to: 40))
     let client = try await server.client()
     var sockets = try (0..<40).map { _ in try PeerSocket(server.addresses[0]) }
     try await server.waitForMessage("ulimit")

@@ -2,10 +2,10 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The page in a real browser.
+/// The page in a real browser. Most registries here are public, so that the browser need not sign in.
 @Suite(.timeLimit(.minutes(5)), .enabled("no browser is installed") { Browser.program != nil }) struct PageTests {
   @Test func modelsAndNodesAreShown() throws {
-    let store = try Store.withRegistry()
+    let store = try Store.withRegistry("--public")
     let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north", "--drives"])
     let drive = try #require(store.drive("create", "drive").lines.first)
     #expect(try store.run("hc-drive", ["put", "drive", "<b>"], input: [1, 2, 3]).status == 0)
@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test func versionHasCardFilesAndLines() throws {
-    let store = try Store.withRegistry()
+    let store = try Store.withRegistry("--public")
     let server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
     #expect(try store.drive("create", "drive").status == 0)
     for (path, text) in [("README.md", "# Tiny\n<script>alert(1)</script>"), ("a b.gguf", "GGUF")] {
@@ -53,7 +53,8 @@ import Testing
 
   @Test func collectionsHaveTheColumnsOfTheirSchema() throws {
     let store = Store()
-    #expect(try store.run("registry-admin", ["init", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
+    #expect(
+      try store.run("registry-admin", ["init", "--public", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
     let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north"])
     for (id, customer, count) in [(1, "<i>ann", 1), (2, "bob", 1), (1, "<i>ann", 3)] {
       let order = #"{"id":\#(id),"customer":"\#(customer)","item":"tea","count":\#(count)}"#
@@ -74,7 +75,7 @@ import Testing
     let store = Store()
     let table = #"""
       (echo 'day;note;share'; seq -f '2012-01-01 +%g days' 0 1000 | date -uf - '+%F;"=a,""b";-1,234') >days.csv
-      registry-admin schema infer days.csv --spelling 1.234,5 >schema.json && registry-admin init --schema schema.json
+      registry-admin schema infer days.csv --spelling 1.234,5 >schema.json && registry-admin init --public --schema schema.json
       """#
     try #require(store.shell(table).status == 0)
     let server = try Server(store, ["--http", "127.0.0.1:0"])
@@ -95,7 +96,7 @@ import Testing
   }
 
   @Test func changesDoNotInterruptALoad() throws {
-    let server = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0"])
+    let server = try Server(Store.withRegistry("--public"), ["--http", "127.0.0.1:0"])
     let script = """
       await until(() => listing.query !== null && !loading)
       const [held, send] = [[], fetch]
@@ -113,9 +114,9 @@ import Testing
   @Test(arguments: [[], ["--schema", "\(checkout)/examples/shop.json"]])
   func readerSignsInAndOut(options: [String]) throws {
     let store = Store()
-    try #require(store.run("registry-admin", ["init", "--private"] + options).status == 0)
+    try #require(store.run("registry-admin", ["init"] + options).status == 0)
     let server = try Server(store, ["--http", "127.0.0.1:0"])
-    let token = try #require(store.run("registry-admin", ["grant", "-q", "ann"]).lines.first)
+    let token = try #require(store.run("registry-admin", ["grant", "-q", "ann", "--right", "write"]).lines.first)
     let script = """
       await until(() => !$('gate').hidden)
       const before = $('account').innerText.trim()
@@ -132,7 +133,7 @@ import Testing
   @Test(arguments: [true, false])
   func publicNameShowsModelsOrAsksForAToken(isKnown: Bool) throws {
     let options = isKnown ? ["--http-url", "http://models.example/registry/", "--http-read", "anyone"] : []
-    let server = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0"] + options)
+    let server = try Server(Store.withRegistry("--public"), ["--http", "127.0.0.1:0"] + options)
     let port = try #require("\(server.web())".split(separator: ":").last)
     let page = try Browser.load("http://models.example:\(port)/\(isKnown ? "registry" : "")").page
     #expect(page.contains(">0 entries") == isKnown)

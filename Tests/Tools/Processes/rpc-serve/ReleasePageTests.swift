@@ -38,7 +38,7 @@ struct ReleasePageTests {
     """
 
   init() throws {
-    store = try Store.withRegistry()
+    store = try Store.withRegistry("--public")
     server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
     web = try "http://\(server.web())"
     try run(
@@ -62,7 +62,7 @@ struct ReleasePageTests {
     try run(
       isLimited
         ? "registry-admin privacy -q private; registry-admin grant -q nlp-ci --right read:nlp/ --right write:nlp/"
-        : "registry-admin grant -q nlp-ci --right write:nlp/"
+        : "registry-admin grant -q nlp-ci --right read --right write:nlp/"
     ).last ?? ""
   }
 

@@ -121,7 +121,7 @@ import Transport
         export HYPERTOOLS_STORE=disk/store
         registry-admin init >/dev/null
         head -c 1000000 /dev/zero >disk/ballast
-        rpc-serve --listen unix:socket & server=$!
+        rpc-serve --listen unix:socket --allow-write \(Tester.key) & server=$!
         read line
         rm disk/ballast
         echo released

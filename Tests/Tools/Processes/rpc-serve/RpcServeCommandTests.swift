@@ -50,7 +50,7 @@ import Transport
       "--exec", "upper=tr a-z A-Z", "--exec", "who=printf '%s %s' \"$HYPERTOOLS_CALLER\" \"$HYPERTOOLS_METHOD\"",
       "--exec", "none=true", "--exec", "deaf=exec <&-; echo deaf", "--exec", "same=cat",
     ])
-    let pair = KeyPair(seed: Fixed32())
+    let pair = Tester.keyPair
     let client = try await server.client(pair)
     #expect(try await client.call("upper", Array("hello".utf8)) == Array("HELLO".utf8))
     let who = "\(KeyIdentifier.encode(pair.publicKey)) who"
@@ -184,9 +184,10 @@ import Transport
 
   @Test func timeoutOfCallersDoesNotLimitCommands() async throws {
     let store = Store()
-    let arguments = [
-      "--key-file", store.folder.file("key"), "--listen", "127.0.0.1:0", "--exec", "slow=sleep 0.5; echo done",
-    ]
+    let arguments =
+      [
+        "--key-file", store.folder.file("key"), "--listen", "127.0.0.1:0", "--exec", "slow=sleep 0.5; echo done",
+      ] + Tester.options
     let server = try Server(
       store, running: store.command("rpc-serve", arguments, environment: ["HYPERTOOLS_TIMEOUT": "100ms"]))
     let client = try await server.client()
@@ -241,7 +242,7 @@ import Transport
       "--exec-lines", "who=jq -c --unbuffered '{error: {message: .caller, code: .method}}'",
       "--exec-lines", "no=jq -c --unbuffered '{error: .value}'",
     ])
-    let pair = KeyPair(seed: Fixed32())
+    let pair = Tester.keyPair
     let client = try await server.client(pair)
     #expect(try await client.call("same", [0, 1, 255]) == [0, 1, 255])
     #expect(await cause(client, "who") == .init(KeyIdentifier.encode(pair.publicKey), code: "who"))
@@ -285,11 +286,11 @@ import Transport
   }
 
   @Test func commandsNextToARegistryNeedWriteRights() async throws {
-    let store = try Store.withRegistry()
+    let store = try Store.withRegistry("--public")
     let writer = KeyPair(seed: Fixed32())
     let server = try Server(
       store, ["--exec", "date=date", "--allow-write", KeyIdentifier.encode(writer.publicKey)])
-    let stranger = try await server.client()
+    let stranger = try await server.client(.random())
     #expect(await cause(stranger, "date")?.code == "NOT_AUTHORIZED")
     let client = try await server.client(writer)
     let date = client.begin("date")

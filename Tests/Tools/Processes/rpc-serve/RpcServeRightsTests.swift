@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 import Transport
 
-/// The rights to write and to run commands depend on the key of the peer and on how it is connected.
+/// The rights to write and to run commands depend on the key of the peer, however it is connected.
 @Suite(.timeLimit(.minutes(5))) struct RpcServeRightsTests {
   private static let commands = ["--exec", "hello=echo hello"]
 
@@ -25,7 +25,7 @@ import Transport
     let peer = try RpcServer("ask=put-entry", "ask=hello", port: port)
     let server = try Server(store, Self.commands + ["--peer", peer.name])
     #expect(try answers(peer) == ["hello failed: NOT_AUTHORIZED", "put-entry failed: NOT_AUTHORIZED"])
-    // Local callers keep their rights.
+    // A caller with a permission is served.
     let client = try await server.client()
     try await client.put(.named("here"))
     #expect(try await client.call("hello", []) == Array("hello\n".utf8))
@@ -41,7 +41,7 @@ import Transport
     #expect(try answers(peer) == ["hello: hello", "put-entry: "])
     let client = try await server.client()
     #expect(try await client.get("called back") != nil)
-    await #expect(throws: RPCError.self) { try await client.put(.named("stranger")) }
+    await #expect(throws: RPCError.self) { try await server.client(.random()).put(.named("stranger")) }
     client.close()
     try server.stop()
   }
@@ -68,7 +68,7 @@ import Transport
         read line <ready
         await has_lines 3 answers
         tail -n +2 answers | sort
-        rpc-call --server "$(sed -n "s/^listening //p" log)" --timeout 100s --raw hello </dev/null
+        rpc-call --store store --timeout 100s --raw hello </dev/null
         kill $node; wait $node; kill $peer
       '
       """)

@@ -49,9 +49,9 @@ import Transport
   }
 
   @Test func rightsDependOnTheProvenKey() async throws {
-    let store = try Store.withRegistry()
+    let store = try Store.withRegistry("--public")
     let server = try Server(store, ["--allow-write", name(alice), "--admin", name(root)])
-    let stranger = try await server.client()
+    let stranger = try await server.client(.random())
     let writer = try await server.client(alice)
     let administrator = try await server.client(root)
     let joiner = WriterKey(RpcServeTests.keyPair(9).publicKey).encoded()
@@ -67,7 +67,7 @@ import Transport
     try await server.expectSound()
   }
 
-  @Test func noKeyIsAdministratorByDefault() async throws {
+  @Test func aWriterIsNoAdministrator() async throws {
     let server = try Server(try Store.withRegistry())
     let client = try await server.client()
     await expectRefusal("NOT_AUTHORIZED") {
@@ -124,7 +124,7 @@ import Transport
   @Test func messagesCanBeJSON() async throws {
     let store = try Store.withRegistry()
     let server = try Server(store, ["--json", "-v"])
-    let client = try await server.client(alice)
+    let client = try await server.client()
     _ = try await client.status()
     server.process.signal(SIGUSR1)
     try await server.waitForMessage("\"status\"")
@@ -135,7 +135,7 @@ import Transport
     #expect(result.status == 0)
     let events = try result.messages.split(separator: "\n").map { try JSON(parsing: $0) }
     #expect(events.map { $0["event"]?.string } == ["listening", "opened", "status", "closed"])
-    #expect(events[1]["key"]?.string == name(alice))
+    #expect(events[1]["key"]?.string == Tester.key)
     #expect(events[2]["connections"] == 1)
     #expect(events[2]["viewLength"] == events[2]["signedLength"])
   }
@@ -143,12 +143,12 @@ import Transport
   @Test func connectionsAreLoggedWhenVerbose() async throws {
     let store = try Store.withRegistry()
     let server = try Server(store, ["-v"])
-    let client = try await server.client(alice)
+    let client = try await server.client()
     _ = try await client.status()
     client.close()
     try await server.waitForMessage("closed connection to")
-    #expect(server.messages[0].hasPrefix("rpc-serve: opened connection to \(name(alice)) at 127.0.0.1:"))
-    #expect(server.messages[1].hasPrefix("rpc-serve: closed connection to \(name(alice)): "))
+    #expect(server.messages[0].hasPrefix("rpc-serve: opened connection to \(Tester.key) at 127.0.0.1:"))
+    #expect(server.messages[1].hasPrefix("rpc-serve: closed connection to \(Tester.key): "))
     let time = #/20\d\d-\d\d-\d\dT[\d:]{8}\.\d{3}Z /#
     #expect(server.timedMessages.allSatisfy { $0.prefix(25).wholeMatch(of: time) != nil })
     try server.stop()

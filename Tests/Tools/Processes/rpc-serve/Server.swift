@@ -17,10 +17,11 @@ final class Server {
 
   static let loop = TransportLoop()
 
-  /// Starts a server on a loopback port, or where the arguments say, and waits until it accepts connections.
+  /// Starts a server on a loopback port, or where the arguments say, and waits until it accepts connections. The
+  /// ``Tester`` may write there.
   convenience init(_ store: Store, _ arguments: [String] = []) throws {
     let listen = arguments.contains("--listen") ? [] : ["--listen", "127.0.0.1:0"]
-    try self.init(store, running: store.command("rpc-serve", listen + arguments))
+    try self.init(store, running: store.command("rpc-serve", listen + Tester.options + arguments))
   }
 
   init(_ store: Store, running command: Command) throws {
@@ -60,8 +61,8 @@ final class Server {
   func waitForMessage(_ text: String) async throws { try process.wait { _, errors in errors.contains(text) } }
 
   /// Connects to one of the server's addresses.
-  func client(_ keyPair: KeyPair? = nil, at index: Int = 0) async throws -> RPCClient {
-    try await RPCClient.connect(to: addresses[index], serverKey: key, keyPair: keyPair ?? .random())
+  func client(_ keyPair: KeyPair = Tester.keyPair, at index: Int = 0) async throws -> RPCClient {
+    try await RPCClient.connect(to: addresses[index], serverKey: key, keyPair: keyPair)
   }
 
   /// Stops the server as an operator does, and checks its exit status.
@@ -83,9 +84,9 @@ final class Server {
 }
 
 extension Store {
-  static func withRegistry() throws -> Store {
+  static func withRegistry(_ options: String...) throws -> Store {
     let store = Store()
-    let result = try store.run("registry-admin", ["init"])
+    let result = try store.run("registry-admin", ["init"] + options)
     if result.status != 0 { throw CommandError("registry-admin init: \(result.messages)") }
     return store
   }
@@ -96,7 +97,7 @@ extension RPCClient {
   private static let longTime: UInt64 = 120_000
 
   static func connect(
-    to address: TransportAddress, serverKey: Fixed32, keyPair: KeyPair = .random()
+    to address: TransportAddress, serverKey: Fixed32, keyPair: KeyPair = Tester.keyPair
   ) async throws -> RPCClient {
     var settings = TransportSettings()
     (settings.connectTimeoutMilliseconds, settings.handshakeTimeoutMilliseconds) = (longTime, longTime)
