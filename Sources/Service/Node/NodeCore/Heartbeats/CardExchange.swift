@@ -121,7 +121,11 @@ public final class CardExchange {
 
   // MARK: Connections
 
-  package var channelKey: PairKey { PairKey(Self.protocolName, discoveryKey(of: registry).bytes) }
+  package var channelKey: PairKey { Self.channelKey(of: registry) }
+
+  package static func channelKey(of registry: Fixed32) -> PairKey {
+    PairKey(protocolName, discoveryKey(of: registry).bytes)
+  }
 
   /// Opens the channel on a connection whose handshake is complete.
   ///

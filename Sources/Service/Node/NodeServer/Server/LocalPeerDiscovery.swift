@@ -1,11 +1,11 @@
 import ByteCoding
 import HypercoreCrypto
-import Registry
 import Transport
 
 /// Keeps a node connected to whichever node of its registry has the default address on this machine.
 ///
-/// A different node may have that address after each restart.
+/// A different node may have that address after each restart. Any user of the machine can take the address, so
+/// the node that is found there gets no permission: a private node admits it only as a member.
 final class LocalPeerDiscovery: @unchecked Sendable {
   private let address: TransportAddress
   private let registry: Fixed32
@@ -33,36 +33,28 @@ final class LocalPeerDiscovery: @unchecked Sendable {
     loop.assertOnThread()
     for case .connected in keeper.currentStatus.map(\.state) { return wait(Self.intervalMilliseconds) }
     // Dial with a wrong key: the handshake's error reveals the server's key.
-    dial(Fixed32()) {
-      $0.close()
-    } onEnd: { [self] reason in
+    dial(Fixed32()) { [self] reason in
       switch reason {
-      case .secureStream(.unexpectedRemoteKey(_, let key)): checkRegistry(PeerAddress(publicKey: key, address: address))
+      case .secureStream(.unexpectedRemoteKey(_, let key)): dial(key) { [self] _ in wait(Self.intervalMilliseconds) }
       case .connectFailed: miss(Self.intervalMilliseconds)
       default: miss(Self.foreignIntervalMilliseconds)
       }
     }
   }
 
-  private func checkRegistry(_ peer: PeerAddress) {
-    dial(peer.publicKey) { [self] client in
-      client.call("status", []) { [self] result in
-        let isOurs = (try? Status(decoding: result.get()))?.baseKey == registry
-        if isOurs { keeper.found(peer.publicKey, at: [address]) }
-        client.close()
-        if !isOurs { miss(Self.foreignIntervalMilliseconds) }
-      }
-    } onEnd: { [self] _ in
-      wait(Self.intervalMilliseconds)
-    }
-  }
-
-  private func dial(
-    _ key: Fixed32, onOpen: @escaping @Sendable (RPCClient) -> Void, onEnd: @escaping @Sendable (TransportError) -> Void
-  ) {
-    RPCClient.dial(
+  /// Asks the server with this key whether it belongs to the registry. The probe proves a random key, so that it
+  /// displaces no connection of this node.
+  private func dial(_ key: Fixed32, onFailure: @escaping @Sendable (TransportError) -> Void) {
+    Connector.dial(
       PeerAddress(publicKey: key, address: address), on: loop, keyPair: .random(), settings: TransportSettings(),
-      onOpen: onOpen, onEnd: onEnd)
+      makeSession: { [self] _, connection in
+        let probe = RegistryProbe(for: registry, on: connection) { [self] isOurs in
+          guard isOurs else { return miss(Self.foreignIntervalMilliseconds) }
+          keeper.found(key, at: [address])
+          wait(Self.intervalMilliseconds)
+        }
+        return ConnectionRouter([probe])
+      }, onFailure: onFailure)
   }
 
   private func miss(_ milliseconds: UInt64) {
