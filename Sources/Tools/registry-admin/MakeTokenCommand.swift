@@ -11,8 +11,10 @@ struct MakeTokenCommand: ParsableCommand {
 
   @Option(
     name: .customLong("right"),
-    help: ArgumentHelp("The token's permission: read, write, write:PREFIX or admin.", valueName: "right"))
-  var right = "write"
+    help: ArgumentHelp(
+      "The token's permission: read, write, admin, or write:PREFIX together with read; repeatable, and required.",
+      valueName: "right"))
+  var rights: [String] = []
 
   @Argument(
     help: "The permissions file of `rpc-serve --rights`; created if it is missing.",
@@ -22,12 +24,18 @@ struct MakeTokenCommand: ParsableCommand {
   @Argument(help: "The name of the token's user, shown as the author of uploads.")
   var name: String
 
+  /// The usual permissions, for a user who has chosen none.
+  static let choices =
+    "--right read allows reading everything; --right write also allows changing and deleting everything"
+
   func validate() throws {
-    if ClusterGrant.limits([right]) {
+    if rights.contains(where: ClusterGrant.isPrefixRead) {
       throw ValidationError(
         "a permissions file does not support read:PREFIX; use `registry-admin grant` to limit reading")
     }
-    if RightsLine.grant(right) == nil { throw ValidationError("--right must be read, write, write:PREFIX or admin") }
+    if rights.contains(where: { RightsLine.grant($0) == nil }) {
+      throw ValidationError("--right must be read, write, write:PREFIX or admin")
+    }
     try Self.check(name: name)
   }
 
@@ -40,18 +48,36 @@ struct MakeTokenCommand: ParsableCommand {
 
   func run() throws {
     let token = RightsLine.newToken()
+    let lines = try lineRights().map { "\($0) \(token) \(name)\n" }.joined()
     do {
       let output = try FileDescriptor.open(file, .readWrite, options: [.create, .append], permissions: .ownerReadWrite)
       try output.closeAfter {
         let before = try contents(output)
-        try output.writeAll("\(before.last ?? 10 == 10 ? "" : "\n")\(right) \(token) \(name)\n".utf8)
+        try output.writeAll("\(before.last ?? 10 == 10 ? "" : "\n")\(lines)".utf8)
         guard fsync(output.rawValue) == 0 else { throw Errno(rawValue: errno) }
       }
     } catch let error as Errno { throw ToolError.system("cannot write \(file)", error.rawValue) }
     let output = Output.standard()
     try output.line(token)
     try output.flush()
-    PrefixCheck.warn(of: PrefixCheck.prefixes(of: [right]), at: nil)
+    PrefixCheck.warn(of: PrefixCheck.prefixes(of: rights), at: nil)
+  }
+
+  /// The first words of the token's lines in the file.
+  private func lineRights() throws -> [String] {
+    guard !rights.isEmpty else {
+      throw ToolError(.usage, "--right must say what the token may do", hint: Self.choices)
+    }
+    guard !ClusterGrant.limits(rights) else {
+      throw ToolError(
+        .usage, "a token in a permissions file cannot be limited to reading a prefix",
+        hints: [
+          "to let the token read everything, add --right read", "to limit reading, use `registry-admin grant`",
+        ])
+    }
+    // Every line allows reading. A separate line for `read` could be overlooked when the token is revoked.
+    let writing = rights.filter { $0 != "read" }
+    return writing.isEmpty ? ["read"] : writing
   }
 
   /// Refuses a file that the server would not take after another line.

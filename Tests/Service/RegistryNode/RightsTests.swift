@@ -46,6 +46,26 @@ import Testing
     #expect(["base/a", "é/a"].filter { bearer.grant.refusal(toWrite: $0) == nil } == ["é/a"])
   }
 
+  @Test func aPrefixToWriteLimitsReadingUnlessItIsStoredPlain() throws {
+    func visible(_ grant: ClusterGrant) throws -> [String] {
+      let bearer = try #require(
+        PermissionTable(.init(unnamedWriters: .none), grant.lines(named: "ci", at: 0)).bearer(of: Self.token))
+      return ["a/x", "b/x"].filter(bearer.grant.maySee)
+    }
+    let limited = ClusterGrant(.init(token: Self.token), rights: ["write:a/"], expiry: nil)
+    #expect(try visible(limited) == ["a/x"] && limited.renewedRights == ["write:a/"])
+    let stored = limited.encoded()
+    var reader = Reader(stored.span.bytes)
+    _ = try (reader.bool(), reader.fixed32())
+    #expect(try (0..<reader.count()).map { _ in try reader.string() } == ["only:write:a/", "read:a/"])
+
+    // What 0.6.0 stores for `--right write:a/`.
+    let bytes = Array([[1], limited.credential.bytes, [1, 8], Array("write:a/".utf8), [0, 0]].joined())
+    let plain = try ClusterGrant(decoding: bytes)
+    #expect(try visible(plain) == ["a/x", "b/x"] && plain.rights == ["write:a/"])
+    #expect(try visible(ClusterGrant(.init(token: Self.token), rights: plain.renewedRights, expiry: nil)).count == 2)
+  }
+
   @Test func aLimitedGrantGivesAKeyNothing() {
     #expect(ClusterGrant(.key(key), rights: ["read:base/"], expiry: nil).lines(named: "ci", at: 0) == [])
   }

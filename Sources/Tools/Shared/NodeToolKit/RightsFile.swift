@@ -90,7 +90,7 @@ struct RightsFile: RightsSource {
     let text = String(decoding: try reader.next() ?? [], as: UTF8.self)
     let hint =
       "a valid line looks like \"write \(hasKeys ? "KEY-OR-" : "")TOKEN "
-      + "NAME\"; `registry-admin make-token FILE NAME` adds "
+      + "NAME\"; `registry-admin make-token --right write FILE NAME` adds "
       + (hasKeys ? "a token, and `rpc-call --make-identity FILE` makes a key" : "such a line")
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { if let line = try RightsLine(line, hasKeys: hasKeys) { reading.lines.append(line) } } catch {

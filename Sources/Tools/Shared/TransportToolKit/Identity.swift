@@ -16,7 +16,7 @@ package struct Identity: ParsableArguments {
 
   package static let hint =
     "create a caller key with `rpc-call --make-identity FILE`, allow it with "
-    + "`registry-admin grant NAME --key KEY`, and pass --identity FILE"
+    + "`registry-admin grant NAME --right write --key KEY`, and pass --identity FILE"
 
   package init() {}
 

@@ -18,8 +18,8 @@ struct GrantCommand: AuditedCommand {
   @Option(
     name: .customLong("right"),
     help: ArgumentHelp(
-      "The permission: read, read:PREFIX, write, write:PREFIX or admin; repeatable "
-        + "(default: the holder's current permissions, else write).",
+      "The permission: read, read:PREFIX, write, write:PREFIX or admin; repeatable. "
+        + "Required for a new name; a known name keeps its permissions by default.",
       valueName: "right"))
   var rights: [String] = []
 
@@ -41,7 +41,9 @@ struct GrantCommand: AuditedCommand {
     if rights.contains(where: { RightsLine.grant($0) ?? ClusterGrant.limitedGrant($0) == nil }) {
       throw ValidationError("--right must be read, write, write:PREFIX or admin, or for a token also read:PREFIX")
     }
-    if ClusterGrant.limits(rights), let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil }) {
+    if rights.contains(where: ClusterGrant.isPrefixRead),
+      let wide = rights.first(where: { ClusterGrant.limitedGrant($0) == nil })
+    {
       throw ValidationError(
         "--right \(wide) includes permission to read everything, so --right "
           + "read:PREFIX would not limit reading; give each --right a prefix")
@@ -79,19 +81,14 @@ struct GrantCommand: AuditedCommand {
         key.map { .key($0.key) } ?? .init(token: token), rights: rights,
         expiry: lifetime.map { now + UInt64($0.milliseconds) })
     }
-    var (grant, replaced, others, isFirst) = (make(rights), [ClusterGrant](), [ClusterGrant](), false)
+    var (grant, replaced, others) = (make(rights), [ClusterGrant](), [ClusterGrant]())
     let tickets = try change.append { node in
-      let (holder, restricting) = try (node.settings().holder(name), node.settings().restricting())
-      (others, isFirst) = (holder.grants.filter { $0.credential != grant.credential }, !restricting.isEmpty)
+      let holder = try node.settings().holder(name)
+      others = holder.grants.filter { $0.credential != grant.credential }
       replaced = holder.grants.filter { $0.credential == grant.credential }
       if rights.isEmpty { grant = make(try defaultRights(after: replaced.isEmpty ? others : replaced)) }
-      if grant.isLimited { try requireEnforceableLimit(at: node) }
-      return restricting + [holder.setting(others + [grant])]
-    }
-    if isFirst {
-      Messages.note(
-        "this is the cluster's first grant, which ends open access for local callers: from now "
-          + "on, even a caller on a node's own machine needs permission to write")
+      if grant.isLimited { try requireEnforceableLimit(of: grant, at: node) }
+      return try node.settings().restricting() + [holder.setting(others + [grant])]
     }
     try change.awaitSignatures(
       tickets.suffix(1),
@@ -110,10 +107,15 @@ struct GrantCommand: AuditedCommand {
       "granted \(grant.rights.joined(separator: ", ")) to \(name)"
         + (grant.expiry == nil ? "" : " until \(grant.expiryText)")
         + (key == nil ? "; the token is not shown again" : ""))
+    if grant.isLimited, !grant.rights.contains(where: ClusterGrant.isPrefixRead) {
+      Messages.note(
+        "the token reads only the models that it may write, and works only with the hub API; "
+          + "with --right read added, a token reads everything and works on all paths")
+    }
     change.warn(ofPrefixes: PrefixCheck.prefixes(of: grant.rights))
     for old in replaced {
       Messages.note(
-        "this replaces the key's grant of \(old.rights.joined(separator: ", ")) "
+        "this replaces the key's grant of \(old.renewedRights.joined(separator: ", ")) "
           + (old.expiry == nil ? "without expiry" : "until \(old.expiryText)")
           + (old.expiry != nil && grant.expiry == nil ? "; the new one never expires" : ""))
     }
@@ -127,39 +129,45 @@ struct GrantCommand: AuditedCommand {
       Messages.warning("an earlier grant of \(name) still allows reading everything")
     }
     if !grant.isLimited, others.contains(where: { $0.isLimited && !$0.hasExpired(at: now) }) {
-      Messages.warning(
-        "this grant allows reading everything, although another grant of \(name) "
-          + "is limited; only --right read:PREFIX limits reading"
-      )
+      Messages.warning("this grant allows reading everything, although another grant of \(name) is limited")
     }
   }
 
   /// Refuses a limit that would not keep the holder from the other models.
-  private func requireEnforceableLimit(at node: RegistryNode) throws {
+  private func requireEnforceableLimit(of grant: ClusterGrant, at node: RegistryNode) throws {
+    let wider = (grant.rights.filter { !ClusterGrant.isPrefixRead($0) } + ["read"]).map { "--right \($0)" }
+    let allowReading = "to let the holder read everything, give \(wider.joined(separator: " "))"
     guard key == nil else {
       throw ToolError(
         .usage,
-        "a caller key cannot be limited to read:PREFIX, because any key "
+        "a caller key cannot be limited to reading a prefix, because any key "
           + "that may connect can copy the whole database",
-        hint: "leave out --key to get a token, or give a --right that allows reading everything")
+        hints: [allowReading, "to limit reading, leave out --key and use the token"])
     }
     guard try node.newestDefinition().isRegistry else {
       throw ToolError(
-        .refused, "read:PREFIX works only for the models of a registry, and this database is not a registry")
+        .refused, "reading can be limited to a prefix only in a registry, and this database is not a registry",
+        hint: allowReading)
     }
     guard try node.privacy().isPrivate else {
       throw ToolError(
-        .refused, "read:PREFIX needs a private registry, since anybody can read all of a public one",
-        hint: "\(here: "registry-admin privacy private") makes it private")
+        .refused, "reading cannot be limited to a prefix, because this registry is public",
+        hints: [allowReading, "to limit reading, first run \(here: "registry-admin privacy private")"])
     }
   }
 
-  /// A renewal must not widen a permission by oversight.
+  /// The permissions of a grant without --right. A renewal must not change a permission by oversight.
   private func defaultRights(after earlier: [ClusterGrant]) throws -> [String] {
-    guard Set(earlier.map { Set($0.rights) }).count > 1 else { return earlier.first?.rights ?? ["write"] }
-    throw ToolError(
-      .usage, "cannot choose a default permission, because the existing grants of \(name) have different permissions",
-      hint: "choose the permission with --right")
+    guard let first = earlier.first else {
+      throw ToolError(
+        .usage, "\(name) has no grant to renew, so --right must say what to allow", hint: MakeTokenCommand.choices)
+    }
+    guard Set(earlier.map { Set($0.renewedRights) }).count == 1 else {
+      throw ToolError(
+        .usage, "cannot choose a default permission, because the existing grants of \(name) have different permissions",
+        hint: "choose the permission with --right")
+    }
+    return first.renewedRights
   }
 
   private func write(_ grant: ClusterGrant, _ token: String, _ unheard: JSON) throws {

@@ -33,11 +33,11 @@ struct GrantsCommand: AuditedCommand {
       _ = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grants")
     }
     let (rows, output) = (try change.read(Self.rows), Output.standard())
-    // Scripts that read the table of a cluster without limits find the columns that they know.
-    let hasLimits = rows.contains(where: \.1.isLimited)
+    // The permissions alone do not tell what a grant with a prefix reads: up to 0.6.0, write:PREFIX read everything.
+    let prefixes = PrefixCheck.prefixes(of: rows.flatMap(\.1.rights))
     var table = Table(
       layout: [.init("NAME"), .init("PERMISSION"), .init("EXPIRES"), .init("STATE"), .init("FOR", dropRank: 1)]
-        + (hasLimits ? [.init("READS")] : []))
+        + (prefixes.isEmpty ? [] : [.init("READS")]))
     for (name, grant, state) in rows {
       if change.options.json {
         var object = grant.object(of: name, change.options)
@@ -54,12 +54,12 @@ struct GrantsCommand: AuditedCommand {
     }
     if !change.options.json, !rows.isEmpty { try table.write(to: output) }
     try output.flush()
-    change.warn(ofPrefixes: PrefixCheck.prefixes(of: rows.flatMap(\.1.rights)))
-    if hasLimits, try !change.read({ try $0.privacy().isPrivate }) {
-      Messages.warning("the registry is public, so anybody can read everything, despite the read:PREFIX limits")
+    change.warn(ofPrefixes: prefixes)
+    if rows.contains(where: \.1.isLimited), try !change.read({ try $0.privacy().isPrivate }) {
+      Messages.warning("the registry is public, so anybody can read everything, despite the limits of these grants")
     }
     // A terminal gets the brief form, which is no promise to scripts.
-    if !hasLimits, !rows.isEmpty, !change.options.json, output.briefWidth != nil {
+    if prefixes.isEmpty, !rows.isEmpty, !change.options.json, output.briefWidth != nil {
       Messages.note("each of these grants allows reading the whole database")
     }
     if rows.isEmpty {

@@ -90,7 +90,7 @@ extension CallFailure {
       hints = [
         settings.hasKeptIdentity
           ? "this caller's key is \(key); ask the server's operator to give that key "
-            + "permission, for example with `registry-admin grant NAME --key KEY`"
+            + "permission, for example with `registry-admin grant NAME --right write --key KEY`"
           : settings.isOfStore
             ? "rpc-call is using the local store's caller key, which is allowed only to read and "
               + "write records; to change the members, use `registry-admin`"

@@ -8,9 +8,9 @@ import RegistryCalls
 
 /// The permissions that `registry-admin grant` has given to one key or token, at all nodes.
 ///
-/// A grant that names `read:PREFIX` is *limited*: its token reads only those prefixes, and the ones that it may write.
-/// All words of a limited grant are stored with `only:` in front, because a plain `write:PREFIX` in a stored grant
-/// includes the permission to read everything.
+/// A new grant whose permissions all have a prefix is *limited*: its token reads only those prefixes. The permissions of
+/// a limited grant are stored with `only:` in front, because a plain `write:PREFIX` in a stored grant includes the
+/// permission to read everything.
 package struct ClusterGrant: Hashable {
   private static let limitMark = "only:"
 
@@ -25,7 +25,7 @@ package struct ClusterGrant: Hashable {
   package var isSuspended = false
 
   package init(_ holder: RightsLine.Holder, rights: [String], expiry: UInt64?) {
-    words = Self.limits(rights) ? rights.map { Self.limitMark + $0 } : rights
+    words = Self.limits(rights) ? Self.words(limitedTo: rights) : rights
     self.expiry = expiry
     switch holder {
     case .key(let key): (isOfToken, credential) = (false, key)
@@ -33,13 +33,34 @@ package struct ClusterGrant: Hashable {
     }
   }
 
+  /// The stored words of a limited grant.
+  ///
+  /// When 0.6.0 renews a grant, it keeps the limit only if it finds a `read:PREFIX`. A grant without one therefore gets
+  /// such a word, for a prefix that its token reads anyway. That word has no mark, and so is not among the ``rights``.
+  private static func words(limitedTo rights: [String]) -> [String] {
+    let (marked, parts) = (rights.map { limitMark + $0 }, rights.compactMap { limitedGrant($0) })
+    guard !parts.contains(where: { $0.right == .read }), let prefix = parts.first?.prefixes?.first else {
+      return marked
+    }
+    return marked + ["read:" + prefix]
+  }
+
   /// The permissions as the operator has typed them.
-  package var rights: [String] { words.map { Self.withoutMark($0) ?? $0 } }
+  package var rights: [String] { isLimited ? words.compactMap(Self.withoutMark) : words }
+
+  /// The permissions with which a new grant allows the same as this one. They differ from ``rights`` for a plain
+  /// `write:PREFIX` that a release up to 0.6.0 has stored, which reads everything.
+  package var renewedRights: [String] { !isLimited && Self.limits(rights) ? rights + ["read"] : rights }
 
   package var isLimited: Bool { words.contains { Self.withoutMark($0) != nil } }
 
-  /// Whether a grant of these permissions would be limited.
-  package static func limits(_ rights: [String]) -> Bool { rights.contains { limitedGrant($0)?.right == .read } }
+  /// Whether a new grant of these permissions would be limited.
+  package static func limits(_ rights: [String]) -> Bool {
+    !rights.isEmpty && rights.allSatisfy { limitedGrant($0) != nil }
+  }
+
+  /// Whether a permission is `read:PREFIX`, which only a limited grant can have.
+  package static func isPrefixRead(_ right: String) -> Bool { limitedGrant(right)?.right == .read }
 
   /// Parses a permission of a limited grant: `read:PREFIX` or `write:PREFIX`. Nil for any other word.
   package static func limitedGrant(_ right: String, _ name: String = "") -> Grant? {
