@@ -37,8 +37,9 @@ package struct NewCluster {
       let found = try reader.read { try completeness(of: reader) }
       guard let member else {
         let old = try RegistryNode(reader)
-        let count = try VersionTable(old.records.bee).trash().count
+        let (count, privacy) = (try VersionTable(old.records.bee).trash().count, try old.privacy())
         let node = try Refounding.copy(old, into: store, programs: plan.programs(of: store))
+        try plan.close(node, whoseBackupWas: privacy)
         try LastBackup.noteRestore(of: node.base.key, in: path)
         return try describe(node, NewCluster(node, keepsKey: false, found, lostTrashCount: count))
       }
@@ -46,6 +47,7 @@ package struct NewCluster {
       let node = try plan.open(store)
       try Refounding.takeOver(node)
       try Refounding.suspend(node.settings(), at: node)
+      try plan.close(node, whoseBackupWas: node.privacy())
       try node.markAsRestored(from: member)
       try LastBackup.noteRestore(of: node.base.key, in: path)
       return try describe(node, NewCluster(node, keepsKey: true, found, lostTrashCount: 0))

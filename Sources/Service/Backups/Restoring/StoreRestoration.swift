@@ -95,6 +95,7 @@ package struct StoreRestoration {
           try node.base.beginRecovery()
           return try describe(Outcome(node: node))
         }
+        try close(node, whoseBackupWas: node.privacy())
         // No other member remembers that the database has had backups.
         if let directory = node.directory { try LastBackup.noteRestore(of: node.base.key, in: directory) }
         if (try? node.settings().stamp()) != nil {
@@ -106,6 +107,16 @@ package struct StoreRestoration {
         return try describe(Outcome(node: node))
       }
     }
+  }
+
+  /// Makes a restored database private that has no other member. It may have become private after the backup, and no node
+  /// is left that could say so.
+  func close(_ node: RegistryNode, whoseBackupWas privacy: Privacy) throws {
+    try node.adopt(node.privacy().turned(private: true))
+    guard !privacy.isPrivate, !isDryRun else { return }
+    reporter.warning(
+      "the restored database is private as a precaution, although it was public at the time of the backup")
+    reporter.hint("\(here: "registry-admin privacy public") lets everybody read it again")
   }
 
   func programs(of store: Corestore) -> (any OperationPrograms)? { programs(store) }

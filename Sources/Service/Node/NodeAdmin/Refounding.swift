@@ -55,7 +55,6 @@ package enum Refounding {
       let definition = try old.records.definition()
       _ = try logs.renew(name: "local")
       let node = try RegistryNode(store, bootstrap: nil, founding: definition, programs: programs)
-      try node.adopt(Privacy().turned(private: old.privacy().isPrivate))
       let notes = VersionTable(old.records.bee)
       var last: String?
       while let name = try notes.name(after: last) {
