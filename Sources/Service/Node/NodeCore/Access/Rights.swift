@@ -20,9 +20,16 @@ package final class Rights: Sendable {
     var sources: [any RightsSource]
     var granted: [RightsLine] = []
     var lapses: [RightsLine.Holder: String] = [:]
+    var isExcluded = false
     var table = PermissionTable()
 
-    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines) + granted, lapses: lapses) }
+    mutating func update() {
+      var lapses = lapses
+      if isExcluded {
+        for line in granted { lapses[line.holder] = "the cluster no longer admits this node; use another node" }
+      }
+      table = PermissionTable(fixed, sources.flatMap(\.lines) + (isExcluded ? [] : granted), lapses: lapses)
+    }
   }
 
   private let state: Mutex<State>
@@ -54,6 +61,15 @@ package final class Rights: Sendable {
       $0.update()
     }
     changes.add(1, ordering: .releasing)
+  }
+
+  /// Sets the cluster's grants aside, or honours them again; see ``RegistryNode/isExcluded()``.
+  package func setExcluded(_ isExcluded: Bool) {
+    state.withLock {
+      guard exchange(&$0.isExcluded, with: isExcluded) != isExcluded else { return }
+      $0.update()
+      changes.add(1, ordering: .releasing)
+    }
   }
 
   /// The permissions after reloading changed sources, so that a change applies to the very next request.

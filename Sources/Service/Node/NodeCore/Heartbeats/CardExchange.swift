@@ -63,6 +63,8 @@ public final class CardExchange {
   package private(set) var listeningSince: UInt64?
   /// Returns the members. Called only when the table is full.
   var members: () -> Set<Fixed32> = { [] }
+  /// Returns whether a server key is that of a removed member.
+  package var wasRemoved: (Fixed32) -> Bool = { _ in false }
   private var knownMembers: Set<Fixed32>?
   /// Returns the offer of this node; nil while it cannot be made.
   package var makeOffer: () -> Offer? = { nil }
@@ -352,11 +354,19 @@ public final class CardExchange {
   /// The server keys of the private peers that do not admit this node.
   package var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
 
+  /// What the peers that do not admit this node have told it, by their server keys.
+  package var rejections: [Fixed32: Rejection] {
+    peers.reduce(into: [:]) { all, peer in
+      if let server = peer.remotePublicKey, let rejection = peer.rejection { all[server] = rejection }
+    }
+  }
+
+  /// Whether this node and at least one peer admit each other.
+  package var isAdmitted: Bool { peers.contains { $0.hasAdmitted && $0.standing == .equal } }
+
   /// Whether a member refuses to admit this node, and no other peer has admitted it.
   package var isShutOut: Bool {
-    guard case let doors = closedDoors, !doors.isEmpty,
-      !peers.contains(where: { $0.hasAdmitted && $0.standing == .equal })
-    else { return false }
+    guard case let doors = closedDoors, !doors.isEmpty, !isAdmitted else { return false }
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }
 

@@ -35,6 +35,8 @@ public final class CardPeer {
 
   /// Whether the two sides admit each other. Set it before the first event.
   package var standing = Standing.equal
+  /// What the peer has said when it turned this node away; nil unless it has.
+  private(set) var rejection: Rejection?
   /// The channel. Its events go to this object.
   public let channel: MuxChannel
   /// Whether the other side has opened the channel and proved that it knows the registry's key.
@@ -109,7 +111,9 @@ public final class CardPeer {
     }
     (isOpen, openTime, heardTime) = (true, now, now)
     if standing == .stranger {
-      try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { _ in }
+      let own = Rejection(
+        privacy: exchange.contact.privacy, wasRemoved: remotePublicKey.map(exchange.wasRemoved) == true)
+      try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { $0.value(own) }
       carrier.setNeedsFlush()
       return exchange.opened(self, now: now)
     }
@@ -158,6 +162,7 @@ public final class CardPeer {
     case .remembered, .fresh: try receiveCards(payload, areFresh: type == .fresh, now)
     case .barred:
       if standing == .equal { standing = .barred }
+      rejection = (try? Rejection(decoding: Array(payload))) ?? Rejection()
       exchange.onCompany()
     case _ where standing != .equal: break
     case .signatures:
@@ -284,7 +289,7 @@ package enum CardMessage: UInt64 {
   case fresh = 1
   /// An `Offer`. If it has no links, the links of the previous offer still apply.
   case offer = 2
-  /// The sender is private and does not admit the receiver. No payload.
+  /// The sender is private and does not admit the receiver. A `Rejection`; release 0.6.0 sends no payload.
   case barred = 3
   /// `Autobase.toldSignatures`.
   case signatures = 4

@@ -92,6 +92,7 @@ package final class HeartbeatService {
     standing.silence = entry?.heardTime.map { now - min($0, now) }
     if writer == node.localKey {
       (standing.settings, standing.makesBackups) = (exchange.settingStamps, exchange.makesBackups)
+      standing.isPrivate = exchange.contact.privacy.isPrivate
     }
     if writer == node.localKey, entry == nil {
       // A node writes its first card when a peer connects, so fill in what the card would say.
@@ -99,7 +100,6 @@ package final class HeartbeatService {
       standing.server = node.serverKeyPair?.publicKey
       standing.software = software
       standing.operations = RegistryOperation.ids
-      standing.isPrivate = exchange.contact.privacy.isPrivate
     }
     guard standing.presence != .up, let local = node.localKey else { return standing }
     // A node that sends no cards, or has stopped sending them, may still vote. Its vote shows that it was up after this

@@ -419,7 +419,7 @@ package final class NodeHost: @unchecked Sendable {
       let generation = node.store.context.generation
       tick { driver.follow(at: loop.now) }
       wasLastCommitOwn.store(generation == node.store.context.generation, ordering: .relaxed)
-      if stage == nil, generation != node.store.context.generation { gate.followStore() }
+      if stage == nil || stage == .calls, generation != node.store.context.generation { gate.followStore() }
     }
   }
 

@@ -37,6 +37,7 @@ package final class ConnectionGate {
   package init(_ driver: NodeDriver, _ rights: Rights, ownKeys: Set<Fixed32>) throws {
     (self.driver, self.rights, self.ownKeys, privacy) = (driver, rights, ownKeys, try driver.node.privacy())
     remembered = driver.node.identity
+    driver.cards.wasRemoved = { [weak self] in self?.roster.removed.contains($0) == true }
     update()
   }
 
@@ -104,6 +105,10 @@ package final class ConnectionGate {
     let node = driver.node
     try? roster.update(driver)
     privacy = max(privacy, roster.privacy, (try? node.privacy()) ?? privacy)
+    let rejections = Rejections(at: driver, roster, vouched: vouched)
+    privacy = rejections.closing(privacy)
+    rejections.note()
+    if let isExcluded = try? isClosed && node.base.reading(node.isExcluded) { rights.setExcluded(isExcluded) }
     // No member can tell such a node the setting. Store it as private, since backups do not record that it is unknown.
     if node.isMistakenForFounder { privacy = privacy.turned(private: true) }
     if remembered.privacy == nil { remembered = node.identity }
@@ -117,7 +122,8 @@ package final class ConnectionGate {
       (remembered.privacy, remembered.members) = (privacy, members)
     }
     rights.setPrivate(isClosed)
-    driver.cards.contact.privacy = privacy
+    // `registry-admin privacy` waits for the next card.
+    if exchange(&driver.cards.contact.privacy, with: privacy) != privacy { driver.cards.renewSoon() }
     if (try? node.privacy()) != privacy, !node.store.isWrittenByOthers { try? node.adopt(privacy) }
   }
 }

@@ -10,8 +10,12 @@ package struct Roster: Sendable {
   package init() {}
 
   /// Rereads the members. Until their list has arrived, the indexers and the previously known members count.
-  package mutating func update(_ driver: NodeDriver) throws {
-    let node = driver.node
+  package mutating func update(_ driver: NodeDriver) throws { try update(driver.node, card: driver.card) }
+
+  /// The same without a running node.
+  ///
+  /// - Parameter card: returns the newest card of a writer.
+  mutating func update(_ node: RegistryNode, card: (Fixed32) -> NodeCard?) throws {
     let (present, former) = try node.base.reading {
       // A removed indexer still votes until its removal is final.
       let indexers = node.base.activeIndexers + node.base.info.indexers.map(\.key)
@@ -20,9 +24,9 @@ package struct Roster: Sendable {
         return (Set(indexers + members.filter { !$0.member.isRemoved }.map(\.key)), members.map(\.key))
       } catch RegistryNodeError.membersUnknown { return (Set(indexers + cards.map(\.writer)), [Fixed32]()) }
     }
-    cards = present.subtracting([node.localKey].compactMap(\.self)).sorted().compactMap(driver.card)
+    cards = present.subtracting([node.localKey].compactMap(\.self)).sorted().compactMap(card)
     if !former.isEmpty {
-      removed = Set(former.filter { !present.contains($0) }.compactMap { driver.card(of: $0)?.server })
+      removed = Set(former.filter { !present.contains($0) }.compactMap { card($0)?.server })
     }
   }
 
