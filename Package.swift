@@ -246,7 +246,7 @@ let package = Package(
       "Tools/Shared/ReplicationToolKit",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
-        "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
+        "RegistryClient", "RegistryNode", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     library("Tools/Shared/SchemaToolKit", ["JSON", "Hyperschema", "ToolKit", argumentParser]),
     library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser]),

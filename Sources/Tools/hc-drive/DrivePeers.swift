@@ -27,6 +27,8 @@ final class DrivePeers {
   private let hasNode: Bool
   private let named: [PeerAddress]
   private let dht: DHTOptions
+  /// Which of the peers that a search finds may be dialled.
+  private let admission: PeerAdmission
   /// The peers for the next part of the download.
   private var dials: Dials
   /// Why no peer is left to ask.
@@ -41,6 +43,10 @@ final class DrivePeers {
     (named, dht) = (options.peers.map(\.peer), options.dht)
     (self.nodes, self.store, self.storeDirectory) = (nodes, store, storeDirectory)
     (self.pinned, hasNode, dials) = (pinned, member != nil, Dials(named: named))
+    // A peer can also fetch what the store has of the drive. So a model of the store's database goes only to peers that
+    // the database admits, while any other drive may come from anybody.
+    admission =
+      member == nil ? PeerAdmission() : PeerAdmission(named: named.map(\.publicKey), to: store, in: storeDirectory)
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
     readThroughClient = ReadThroughClient(
       drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
@@ -51,7 +57,9 @@ final class DrivePeers {
     // A server on this store has nothing that the store lacks.
     let known = Set(named.map(\.publicKey) + [try nodes.connections().keyPair.publicKey])
     do {
-      let found = try nodes.announcers(of: key, persists: named.isEmpty).filter { !known.contains($0.publicKey) }
+      let found = try nodes.announcers(of: key, persists: named.isEmpty).filter {
+        !known.contains($0.publicKey) && admission.admits($0.publicKey)
+      }
       dials = Dials(named: named, found: found, searched: [key])
       guard named.isEmpty, found.isEmpty else { return }
       failure = ToolError(
@@ -170,7 +178,7 @@ final class DrivePeers {
     do {
       let connections = try nodes.connections()
       try NetworkReplication(
-        job: job, keyPair: connections.keyPair, listen: [], connect: [], dht: dht, allowed: [], isLive: false,
+        job: job, keyPair: connections.keyPair, listen: [], connect: [], dht: dht, admission: admission, isLive: false,
         timeoutMilliseconds: Int64(clamping: nodes.timeoutMilliseconds), storeDirectory: storeDirectory,
         over: connections
       ) { _ in }.run(termination: termination) {}

@@ -12,6 +12,7 @@ private final class JobPart: ConnectionPart {
     self.job = job
     self.connection = connection
     self.dialled = dialled
+    job.connections[ObjectIdentifier(connection)] = connection
     job.connected(to: dialled, at: connection.now)
   }
 
@@ -24,6 +25,7 @@ private final class JobPart: ConnectionPart {
   func expire(at now: UInt64, on connection: Connection) { job.expire(at: now) }
 
   func closed(_ reason: TransportError) {
+    job.connections[ObjectIdentifier(connection)] = nil
     job.lost(connection.peer?.publicKey, dialled: dialled, reason, at: connection.now)
   }
 

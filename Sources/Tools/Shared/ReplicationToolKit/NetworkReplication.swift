@@ -18,8 +18,7 @@ package struct NetworkReplication {
   package let connect: [ServerArgument]
   /// The logs whose peers are looked for in the DHT, and that find this side there.
   package let announced: [Fixed32]
-  /// The keys of peers that may connect; empty to admit all.
-  package let allowed: Set<Fixed32>
+  private let admission: PeerAdmission
   package let isLive: Bool
   package let timeoutMilliseconds: Int64
   package let storeDirectory: String
@@ -35,7 +34,7 @@ package struct NetworkReplication {
   /// - Parameter shared: the connections for those peers, which outlive the run.
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
-    announced: [Fixed32] = [], dht: DHTOptions, dhtPort: UInt16? = nil, allowed: Set<Fixed32>, isLive: Bool,
+    announced: [Fixed32] = [], dht: DHTOptions, dhtPort: UInt16? = nil, admission: PeerAdmission, isLive: Bool,
     timeoutMilliseconds: Int64, storeDirectory: String, over shared: ConnectionPool? = nil,
     announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
@@ -56,17 +55,13 @@ package struct NetworkReplication {
     self.listen = listen
     self.connect = connect
     let found = try Self.peers(of: isLive ? [] : announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
-    let admitted = found.filter { allowed.isEmpty || allowed.contains($0.key) }
-    if connect.isEmpty, admitted.isEmpty, !found.isEmpty {
-      throw ToolError(
-        .temporary, "peers with these logs were found in the DHT, but --allow lists none of those peers",
-        hint: "`dht-node lookup KEY` lists the peers that announce a log")
-    }
+    let admitted = found.filter { admission.admits($0.key) }
+    if connect.isEmpty, admitted.isEmpty, !found.isEmpty { throw admission.refusalOfFoundPeers }
     if !isLive, job.dials.addresses.isEmpty {
       job.dials = Dials(named: connect.map(\.peer), found: admitted.map(\.peer), searched: announced)
     }
     self.announced = announced
-    self.allowed = allowed
+    self.admission = admission
     self.isLive = isLive
     self.timeoutMilliseconds = timeoutMilliseconds
     self.storeDirectory = storeDirectory
@@ -118,15 +113,14 @@ package struct NetworkReplication {
   }
 
   /// Whether a peer with this key may connect.
-  private var admits: @Sendable (Fixed32) -> Bool { { [allowed] in allowed.isEmpty || allowed.contains($0) } }
+  private var admits: @Sendable (Fixed32) -> Bool { { [admission] in admission.admits($0) } }
 
   /// The same for a peer that tries to, whose refusal is told.
   private var accepts: @Sendable (Fixed32) -> Bool {
-    { [admits, refusals] key in
-      if !admits(key) {
-        refusals.warn("refused the peer \(KeyIdentifier.encode(key)): its key is not listed with --allow")
-      }
-      return admits(key)
+    { [admission, refusals] key in
+      if admission.admits(key) { return true }
+      refusals.warn("refused the peer \(KeyIdentifier.encode(key)): \(admission.reason)")
+      return false
     }
   }
 
@@ -161,7 +155,16 @@ package struct NetworkReplication {
     return settings
   }
 
-  private var makeSession: PeerKeeper.MakeSession { { [job] in ConnectionRouter(job.parts(with: $0, on: $1)) } }
+  private var makeSession: PeerKeeper.MakeSession {
+    { [job, admission] peer, connection in
+      // A peer that a search has once found is dialled again, even if it has lost its permission since.
+      guard admission.strangers(among: [peer.publicKey]).isEmpty else {
+        connection.closeSoon()
+        return ConnectionRouter([])
+      }
+      return ConnectionRouter(job.parts(with: peer, on: connection))
+    }
+  }
 
   private func startListening(_ settings: TransportSettings, _ keeper: PeerKeeper?) throws -> Listener? {
     guard !listen.isEmpty else { return nil }
@@ -211,7 +214,11 @@ package struct NetworkReplication {
         poll(&items, 2, isLive ? 2 : Self.patienceMilliseconds)
       }
       // Without a connection nothing else checks the job's deadlines.
-      loop.execute { [job] in
+      loop.execute { [job, admission] in
+        let lapsed = admission.review(job.connections.values.compactMap(\.peer?.publicKey), at: Self.now)
+        for connection in job.connections.values where connection.peer.map({ lapsed.contains($0.publicKey) }) == true {
+          connection.close()
+        }
         job.expire(at: Self.now)
         dialler.advance(to: Self.now)
       }

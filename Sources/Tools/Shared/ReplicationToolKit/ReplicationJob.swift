@@ -61,6 +61,8 @@ package final class ReplicationJob: @unchecked Sendable {
   /// When ``newGoals`` may be asked again, and whether the store has changed since the last time.
   private var adoption = (time: UInt64(0), isDue: true)
   package private(set) var connectionCount = 0
+  /// The open connections over sockets.
+  var connections: [ObjectIdentifier: Connection] = [:]
   private var isAsking = true
   private var isClosed = false
   package var dials = Dials()

@@ -23,7 +23,7 @@ struct ServeCommand: ParsableCommand {
 
   @Option(
     name: .customLong("allow"),
-    help: ArgumentHelp("Admit only peers with this key; repeatable.", valueName: "key"))
+    help: ArgumentHelp("Admit only peers with this key, even to a private database; repeatable.", valueName: "key"))
   var allow: [KeyArgument] = []
 
   @OptionGroup var dht: DHTOptions
@@ -36,7 +36,7 @@ struct ServeCommand: ParsableCommand {
   func run() throws {
     let addresses = try addresses()
     let keys = try keys(in: location.openDrives())
-    let store = try location.open()
+    let (store, directory) = (try location.open(), try location.resolve().path)
     let served = ServedDrives(in: store, isWhole: drives.isEmpty)
     let goals = try keys.flatMap(served.add) + served.addNew()
     for item in listen { try item.address.checkPlace() }
@@ -53,8 +53,8 @@ struct ServeCommand: ParsableCommand {
     Signals.outliveTerminal()
     try NetworkReplication(
       job: job, keyPair: keyPair, listen: addresses, connect: [], dht: dht, dhtPort: udp.port,
-      allowed: Set(allow.map(\.key)),
-      isLive: true, timeoutMilliseconds: 30_000, storeDirectory: location.resolve().path
+      admission: PeerAdmission(allowed: allow.map(\.key), to: store, in: directory), isLive: true,
+      timeoutMilliseconds: 30_000, storeDirectory: directory
     ) { address in
       Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")
     }.run(termination: Signals.catchTermination()) {

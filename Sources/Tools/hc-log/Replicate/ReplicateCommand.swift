@@ -54,7 +54,7 @@ struct ReplicateCommand: ParsableCommand {
 
   @Option(
     name: .customLong("allow"),
-    help: ArgumentHelp("Admit only peers with this key; repeatable.", valueName: "key"))
+    help: ArgumentHelp("Admit only peers with this key, even to a private database; repeatable.", valueName: "key"))
   var allow: [KeyArgument] = []
 
   @Flag(name: .customLong("ephemeral"), help: "Connect to peers with a temporary key instead of the store's key.")
@@ -146,9 +146,10 @@ struct ReplicateCommand: ParsableCommand {
       try job.keep(WholeBase(key, encryptionKey: secret, in: store) { options.text($0) })
     }
     let finish = try WriteGuard(store).fetching(job.goals.map(\.log))
+    let admission = PeerAdmission(allowed: allow.map(\.key), named: connect.map(\.key), to: store, in: directory)
     if stdio {
       let replication = try StdioReplication(
-        job: job, keyPair: keyPair, role: initiator ? .initiator : .responder, allowed: Set(allow.map(\.key)),
+        job: job, keyPair: keyPair, role: initiator ? .initiator : .responder, admission: admission,
         storeDirectory: directory, termination: termination
       ) { key in Messages.note("connected to \(options.text(key))") }
       readiness.announce()
@@ -157,8 +158,7 @@ struct ReplicateCommand: ParsableCommand {
       if live, looksForPeers || !listen.isEmpty { Signals.outliveTerminal() }
       try NetworkReplication(
         job: job, keyPair: keyPair, listen: looksForPeers && live ? [.dht] : listen.map(\.address), connect: connect,
-        announced: looksForPeers || isSeeder ? topics : [], dht: dht, dhtPort: udp.port,
-        allowed: Set(allow.map(\.key)),
+        announced: looksForPeers || isSeeder ? topics : [], dht: dht, dhtPort: udp.port, admission: admission,
         isLive: live, timeoutMilliseconds: time, storeDirectory: directory
       ) { address in
         Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")

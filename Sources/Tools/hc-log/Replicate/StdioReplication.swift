@@ -12,7 +12,7 @@ import Transport
 final class StdioReplication: MuxCarrier {
   var mux = Protomux()
   private let job: ReplicationJob
-  private let allowed: Set<Fixed32>
+  private let admission: PeerAdmission
   private let link: StdioLink
   private let watcher: StoreWatcher
   private let termination: Int32
@@ -34,11 +34,11 @@ final class StdioReplication: MuxCarrier {
   private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
 
   init(
-    job: ReplicationJob, keyPair: KeyPair, role: StreamRole, allowed: Set<Fixed32>, storeDirectory: String,
+    job: ReplicationJob, keyPair: KeyPair, role: StreamRole, admission: PeerAdmission, storeDirectory: String,
     termination: Int32, announce: @escaping (Fixed32) -> Void
   ) throws {
     self.job = job
-    self.allowed = allowed
+    self.admission = admission
     self.termination = termination
     self.announce = announce
     link = try StdioLink()
@@ -115,6 +115,9 @@ final class StdioReplication: MuxCarrier {
         stream?.outputTaken()
         job.look(at: now)
       }
+      if let key = stream?.remotePublicKey, !admission.review([key], at: now).isEmpty {
+        throw admission.refusal(of: key)
+      }
       try keepTime(now)
     }
   }
@@ -173,11 +176,7 @@ final class StdioReplication: MuxCarrier {
   /// Starts the replication once the peer has proved its key.
   private func open(_ now: UInt64) throws {
     guard stream == nil, secure.isOpen, let outcome = secure.outcome else { return }
-    guard allowed.isEmpty || allowed.contains(outcome.remotePublicKey) else {
-      throw ToolError(
-        .refused, "the other side's key \(KeyIdentifier.encode(outcome.remotePublicKey)) is not allowed",
-        hint: "to admit this peer, pass its key with --allow")
-    }
+    guard admission.admits(outcome.remotePublicKey) else { throw admission.refusal(of: outcome.remotePublicKey) }
     announce(outcome.remotePublicKey)
     stream = job.replicator.attach(
       self, role: secure.role, handshakeHash: outcome.handshakeHash, remotePublicKey: outcome.remotePublicKey, now: now)
