@@ -53,6 +53,10 @@ extension NodeReport {
     let readers =
       status.isPrivate ? "only members, and permitted keys and tokens (private)" : "anyone who can reach a node"
     rows.add("readers", readers, as: .detail)
+    for key in openDoors {
+      let text = "sends no heartbeats; if it runs JavaScript, it serves the logs to anyone who has their keys"
+      rows.add("open door", nodes.beside("\(options.text(key)) \(text)"), as: .warning)
+    }
     for expiry in status.grantExpiries where expiry.isNear { rows.add("expiry", expiry.text, as: .warning) }
   }
 

@@ -31,6 +31,8 @@ struct NodeReport {
   let nodes: KnownNodes
   let answer: LiveStatus.Answer
   let lostProtections: LostProtections
+  /// The members of a private database that ignore that setting.
+  let openDoors: [Fixed32]
 
   var space: StoreSpace {
     var space = StoreSpace(of: storage, trash: status.live?.copies?.trashByteCount)
@@ -60,6 +62,8 @@ struct NodeReport {
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
+    // The list of members may not have arrived yet, which is among the waits.
+    openDoors = status.isPrivate ? (try? node.membersIgnoringPrivacy(answer.status)) ?? [] : []
     activity = try WriterActivity(node, status.base, window: WriterActivity.standardWindowMilliseconds)
     nodes = try KnownNodes(node, answer.status)
   }
@@ -151,6 +155,7 @@ struct NodeReport {
           live.peers.map { ["peer": .string($0.name), "connected": .bool($0.isConnected), "state": .string($0.state)] })
       } ?? .null
     object["private"] = .bool(status.isPrivate)
+    object["openDoors"] = .array(openDoors.map { .string(options.text($0)) })
     object["listening"] = status.live == nil ? .null : .array(listening.map { .string($0) })
     object["http"] = http.map { .string($0) } ?? .null
     object["https"] = status.live?.https?.json ?? .null

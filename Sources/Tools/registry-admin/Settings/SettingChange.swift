@@ -11,7 +11,7 @@ import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
-/// The options and steps that the commands for grants and retention rules share (docs/internals/adr/0051).
+/// The options and steps that the commands for grants, retention rules and privacy share (docs/internals/adr/0051).
 struct SettingChange: ParsableArguments {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -19,9 +19,9 @@ struct SettingChange: ParsableArguments {
   @Option(help: ArgumentHelp("How long to wait for the other nodes (default: 15s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  private var directory: String { get throws { try location.resolve().path } }
+  var directory: String { get throws { try location.resolve().path } }
 
-  private func deadline() throws -> WaitDeadline {
+  func deadline() throws -> WaitDeadline {
     try WaitDeadline(directory: directory, milliseconds: Settings.timeoutMilliseconds(timeout, default: 15_000))
   }
 

@@ -14,8 +14,7 @@ struct PrivacyCommand: AuditedCommand {
 
   enum Choice: String, ExpressibleByArgument, CaseIterable { case `private`, `public` }
 
-  @OptionGroup var location: StoreLocation
-  @OptionGroup var options: OutputOptions
+  @OptionGroup var change: SettingChange
 
   @Flag(
     name: .customLong("force"),
@@ -28,6 +27,8 @@ struct PrivacyCommand: AuditedCommand {
   @Argument(help: "The new setting, for all nodes of the database.")
   var choice: Choice?
 
+  var location: StoreLocation { change.location }
+  private var options: OutputOptions { change.options }
   var isDryRun: Bool { choice == nil }
 
   func perform() throws {
@@ -42,27 +43,27 @@ struct PrivacyCommand: AuditedCommand {
         try node.adopt(node.privacy().turned(private: choice == .private))
       }
     }
-    let reader = try location.openNode(isReadOnly: true)
-    let (isPrivate, open) = try reader.read {
-      let node = try RegistryNode(reader)
-      let (nodes, members) = (try KnownNodes(node, nil), (try? node.members()) ?? [])
-      let open = try members.filter {
-        try !$0.member.isRemoved && $0.key != node.localKey && node.card(of: $0.key)?.contact == nil
-      }
-      return (try node.privacy().isPrivate, open.map { nodes.beside(options.text($0.key)) })
+    let closing = try choice == .private ? Closing.awaited(by: change) : nil
+    let (isPrivate, plain) = try change.read { node in
+      let nodes = try KnownNodes(node, nil)
+      let plain = (try? node.membersIgnoringPrivacy(nil)) ?? []
+      return (try node.privacy().isPrivate, plain.map { nodes.beside(options.text($0)) })
+    }
+    if isPrivate, !plain.isEmpty {
+      Messages.warning(
+        "the following members might still let anyone read the database, because "
+          + "they may run JavaScript, which ignores the privacy setting: " + plain.joined(separator: ", "))
     }
     let output = Output.standard()
     if options.json {
-      try output.line(["private": .bool(isPrivate)])
-    } else {
-      try output.line(isPrivate ? "private" : "public")
+      var object = JSONObject([("private", .bool(isPrivate))])
+      object["unconfirmed"] = closing?.json(options)
+      try output.line(.object(object))
+      try output.flush()
     }
+    try closing?.require(options)
+    if !options.json { try output.line(isPrivate ? "private" : "public") }
     try output.flush()
-    guard isPrivate, !open.isEmpty else { return }
-    Messages.warning(
-      "the following members might still let anyone read the database, because "
-        + "they may run JavaScript, which ignores the privacy setting: "
-        + open.joined(separator: ", "))
   }
 
   /// Teams with limited tokens rely on their models being hidden, and a public registry hides nothing.
