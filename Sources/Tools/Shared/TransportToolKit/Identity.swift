@@ -14,9 +14,17 @@ package struct Identity: ParsableArguments {
 
   private static let state = Mutex<(file: String?, keyPair: KeyPair?)>((nil, nil))
 
-  package static let hint =
-    "create a caller key with `rpc-call --make-identity FILE`, allow it with "
-    + "`registry-admin grant NAME --right write --key KEY`, and pass --identity FILE"
+  /// How a refused caller gets in.
+  package static func hint(toWrite writes: Bool) -> String {
+    "create a caller key with `rpc-call --make-identity FILE`, allow it with \(granting(toWrite: writes)), "
+      + "and pass --identity FILE"
+  }
+
+  /// The command that gives a key what a refused call needs. A reader is not advised to get more.
+  package static func granting(toWrite writes: Bool) -> String {
+    writes
+      ? "`registry-admin grant NAME --right write --key KEY`" : "`registry-admin grant NAME --right read --key KEY`"
+  }
 
   package init() {}
 
@@ -40,12 +48,14 @@ package struct Identity: ParsableArguments {
 
 extension ToolError {
   /// - Parameter text: the node's refusal, which may give a reason after a colon.
-  package static func notAuthorized(_ caller: KeyPair, at place: String, _ text: String) -> ToolError {
+  package static func notAuthorized(
+    _ caller: KeyPair, toWrite writes: Bool, at place: String, _ text: String
+  ) -> ToolError {
     let (key, reason) = (KeyIdentifier.encode(caller.publicKey), text.drop { $0 != ":" })
     return ToolError(
       .refused,
       reason.isEmpty
         ? "\(place) does not allow the caller key \(key) to write" : "\(place) refuses the caller key \(key)\(reason)",
-      hint: Identity.hint)
+      hint: Identity.hint(toWrite: writes || reason.isEmpty))
   }
 }

@@ -1,3 +1,4 @@
+import Definitions
 import ProtomuxRPC
 import RegistryCalls
 package import RegistryClient
@@ -20,6 +21,14 @@ extension NodeClient.NoAnswer: ToolErrorConvertible {
 }
 
 extension NodeClient.Refusal: ToolErrorConvertible {
+  /// Whether the refused call needs the permission to write.
+  private var writes: Bool {
+    var name = method
+    _ = CallOptions(takenFrom: &name)
+    guard let common = NodeMethod(rawValue: name) else { return RegistryMethod.writes(name) }
+    return common == .write || common == .holdVersion
+  }
+
   package var toolError: ToolError {
     let (place, status) = (
       NodeClient.place(of: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity
@@ -29,7 +38,7 @@ extension NodeClient.Refusal: ToolErrorConvertible {
       ToolError(
         .incompatible, "\(place) does not support fresh reads",
         hint: "JavaScript nodes lack this feature")
-    case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
+    case .notAuthorized: .notAuthorized(caller, toWrite: writes, at: place, error.cause?.message ?? "")
     case .unknownMethod:
       ToolError(
         .incompatible, "\(place) does not support the method \(method)",

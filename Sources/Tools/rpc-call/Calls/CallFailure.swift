@@ -86,15 +86,16 @@ extension CallFailure {
       ]
     }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
-      let key = KeyIdentifier.encode(settings.identity.publicKey)
+      let (key, writes) = (KeyIdentifier.encode(settings.identity.publicKey), RegistryMethod.writes(settings.method))
       hints = [
         settings.hasKeptIdentity
           ? "this caller's key is \(key); ask the server's operator to give that key "
-            + "permission, for example with `registry-admin grant NAME --right write --key KEY`"
+            + "permission, for example with \(Identity.granting(toWrite: writes))"
           : settings.isOfStore
             ? "rpc-call is using the local store's caller key, which is allowed only to read and "
               + "write records; to change the members, use `registry-admin`"
-            : "this caller's key is \(key), but it is temporary: each run uses a new key; \(Identity.hint)"
+            : "this caller's key is \(key), but it is temporary: each run uses a new key; "
+              + Identity.hint(toWrite: writes)
       ]
     }
     return ToolError(status, text, hints: hints)
