@@ -20,7 +20,7 @@ struct PrivacyCommand: AuditedCommand {
     name: .customLong("force"),
     help: """
       Go private even if that may lock out indexers that are needed for signing. Go public \
-      even if that lets holders of read:PREFIX tokens read everything.
+      even if that lets holders of limited tokens read everything.
       """)
   var isForced = false
 
