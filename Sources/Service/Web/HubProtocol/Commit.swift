@@ -34,7 +34,27 @@ package struct Commit {
 
   /// The contents that it names.
   package var hashes: Set<Fixed32> {
-    Set(changes.compactMap { if case .put(let hash) = $0.change { hash } else { nil } })
+    Set(additions.map(\.hash))
+  }
+
+  /// The files that it adds or replaces, in the order of the request.
+  package var additions: [(path: String, hash: Fixed32)] {
+    changes.compactMap { if case .put(let hash) = $0.change { ($0.path, hash) } else { nil } }
+  }
+
+  package var isEmpty: Bool { changes.isEmpty }
+
+  /// Whether it deletes this very file.
+  package func deletes(_ path: String) -> Bool {
+    changes.contains { if case .deleteFile = $0.change { $0.path.isExactly(path) } else { false } }
+  }
+
+  /// The same commit, except that it adds none of these files.
+  package func without(_ paths: [String]) -> Commit {
+    let paths = Set(paths.map { ExactText($0) })
+    var commit = self
+    commit.changes.removeAll { if case .put = $0.change { paths.contains(ExactText($0.path)) } else { false } }
+    return commit
   }
 
   // MARK: Reading

@@ -27,16 +27,15 @@ struct CommitHandler {
       let commit = try Commit(creating: body["files"]?.array ?? [], keep: keep)
       let sources = sent(for: commit)
       defer { uploads.release(commit.hashes, of: request.sender) }
-      return (commit.message, Plan(try commit.apply(to: []) { sources[$0]?.byteCount }, sources, nil))
+      return (commit.message, try plan(commit, of: name, on: nil, sources))
     }
   }
 
   /// Makes a model with the files that `main` of another one has.
   func duplicate(_ source: String) throws {
     let body = try request.json(taking: ["repository", "private", "visibility"])
-    try create(
-      HubName.name(of: body["repository"]?.string ?? "", type: HubName.isDataSet(source) ? "dataset" : nil), body
-    ) {
+    let name = try HubName.name(of: body["repository"]?.string ?? "", type: HubName.isDataSet(source) ? "dataset" : nil)
+    try create(name, body) {
       let listing = try readerPool.listing(source, ModelOperation.main)
       let list = try readerPool.now { try $0.notes.isMirror(source) } ? Mirror.list(in: listing.version) : nil
       guard list == nil || !Mirror.isPart(listing.version) else {
@@ -52,8 +51,15 @@ struct CommitHandler {
         throw HubError.bad(
           "cannot copy \(source), because only some of its files are mirrored; `hc-drive mirror` fetches the rest")
       }
+      let files = listing.version.files.filter { $0 != list }
+      let offered = files.map { (path: $0.path, source: DriveUpdate.Source.version($0, listing.version)) }
+      let secrets = try secrets(
+        among: offered, of: name, gitIgnore: offered.last { $0.path == GitIgnore.fileName }?.source)
+      secrets.tell(request, earlier: [], log: readerPool.settings.warn)
+      let paths = Set(secrets.paths.map { ExactText($0) })
       return (
-        "Copy \(source)@\(listing.id.short)", Plan(listing.version.files.filter { $0 != list }, [:], listing.version)
+        "Copy \(source)@\(listing.id.short)",
+        Plan(files.filter { !paths.contains(ExactText($0.path)) }, [:], listing.version)
       )
     }
   }
@@ -196,7 +202,7 @@ struct CommitHandler {
         found.merge(try readerPool.find(Set(hashes).subtracting(found.keys), in: name, registry, first: head)) { $1 }
         sources.merge(found.mapValues { .version($0, $1.version) }) { $1 }
       }
-      return Plan(try commit.apply(to: parent.version.files) { sources[$0]?.byteCount }, sources, parent.version)
+      return try plan(commit, of: name, on: parent.version, sources)
     }
     uploads.release(commit.hashes, of: request.sender)
     uploads.endSessions(of: name)
@@ -204,6 +210,53 @@ struct CommitHandler {
       "success": true, "commitOid": .string("\(id)"),
       "commitUrl": .string(request.address(HubName.path(of: name), "commit", "\(id)")),
     ])
+  }
+
+  /// The files after a commit, without the secrets that the commit brings. A client need not ask `preupload` first, and
+  /// sends only the first bytes of each file there.
+  private func plan(
+    _ commit: Commit, of name: String, on parent: ModelVersion?, _ sources: [Fixed32: DriveUpdate.Source]
+  ) throws -> Plan {
+    let earlier = parent?.files ?? []
+    let offered = commit.additions.compactMap { path, hash in sources[hash].map { (path: path, source: $0) } }
+    var gitIgnore = offered.last { $0.path == GitIgnore.fileName }?.source
+    if gitIgnore == nil, let parent, !commit.deletes(GitIgnore.fileName) {
+      gitIgnore = earlier.first { $0.path == GitIgnore.fileName }.map { .version($0, parent) }
+    }
+    let secrets = try secrets(among: offered, of: name, gitIgnore: gitIgnore)
+    let rest = commit.without(secrets.paths)
+    if rest.isEmpty, let text = secrets.warning(earlier: earlier) {
+      throw HubError.bad("nothing was committed: all files were \(text)")
+    }
+    let files = try rest.apply(to: earlier) { sources[$0]?.byteCount }
+    secrets.tell(request, earlier: files, log: readerPool.settings.warn)
+    return Plan(files, sources, parent)
+  }
+
+  private func secrets(
+    among files: [(path: String, source: DriveUpdate.Source)], of name: String, gitIgnore: DriveUpdate.Source?
+  ) throws -> LeftOutSecrets {
+    var readers: [ModelVersion.Pin: VersionFiles] = [:]
+    func bytes(_ source: DriveUpdate.Source) throws -> [UInt8] {
+      switch source {
+      case .upload(let item): return try item.bytes()
+      case .version(let file, let version):
+        let reader = readers[version.list] ?? VersionFiles(version, readerPool)
+        readers[version.list] = reader
+        return try file.kind == .link ? [] : reader.bytes(of: file)
+      }
+    }
+    func secrets(_ filter: PublicationFilter) throws -> LeftOutSecrets {
+      var secrets = LeftOutSecrets(of: name)
+      for (path, source) in files {
+        _ = try secrets.leavesOut(path, byteCount: source.byteCount, filter) { try bytes(source) }
+      }
+      return secrets
+    }
+    // Most commits have no secret, and so need no `.gitignore`, which may have to come from a peer.
+    let suspects = try secrets(PublicationFilter())
+    guard let gitIgnore, !suspects.paths.isEmpty else { return suspects }
+    return try secrets(LeftOutSecrets.filter(byteCount: gitIgnore.byteCount) { try bytes(gitIgnore) })
   }
 
   /// Makes a version without files and without a parent on a branch, if `check` throws no error.

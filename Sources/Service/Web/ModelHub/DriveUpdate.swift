@@ -136,12 +136,11 @@ final class DriveUpdate {
         return try contents.blob(leaves, in: place, batch)
       }
     case .upload(let item):
+      guard contents.takesFile(file.byteCount) else {
+        return try put(.bytes(item.bytes()), as: file, at: path, batch, contents)
+      }
       let input = try item.file.open()
       defer { try? input.close() }
-      guard contents.takesFile(file.byteCount) else {
-        let bytes = try StoreError.telling("read", item.file.path) { try input.bytes(Int(file.byteCount)) }
-        return try put(.bytes(bytes), as: file, at: path, batch, contents)
-      }
       let source = FileIntake.Source(
         input, path: item.file.path, byteCount: file.byteCount, blockByteCount: FileSize.blockByteCount(file.byteCount))
       let taken = try contents.intake.link(source, hash: file.hash, leaves: item.leaves)

@@ -99,7 +99,7 @@ struct HubRequest {
     return (body, try HubName.name(of: whole, type: body["type"]?.string))
   }
 
-  func warn(_ text: String) { transfer.warn(text) }
+  func warn(_ text: String, topicLength: Int = 32) { transfer.warn(text, topicLength: topicLength) }
 
   func mayWrite(_ name: String) -> Bool {
     caller.map { $0.grant.right.includes(.write) && $0.grant.refusal(toWrite: name) == nil } ?? false
@@ -172,7 +172,7 @@ extension HTTPTransfer {
   /// Sets a warning header, which newer Python clients print.
   ///
   /// - Parameter topicLength: how much of the text is its topic. A client prints only the first warning of each topic.
-  func warn(_ text: String, topicLength: Int = 32) {
+  func warn(_ text: String, topicLength: Int) {
     fields["X-HF-Warning"] = "\(text.prefix(topicLength).prefix { $0 != ";" }); \(text)".headerValue
   }
 }

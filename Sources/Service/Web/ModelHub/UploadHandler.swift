@@ -1,8 +1,10 @@
 import ByteCoding
+import CompactEncoding
 import Corestore
 import HTTP
 import HubProtocol
 import HypercoreCrypto
+import Hyperdrive
 import JSON
 import Models
 import Registry
@@ -31,16 +33,20 @@ struct UploadHandler {
       try readerPool.listing(name, CommitHandler.head(of: branch, name, $0, for: request), $0)
     }
     let present = Dictionary(listing.files.map { (ExactText($0.path), $0) }) { first, _ in first }
-    func stored(_ file: ModelVersion.File) throws -> [UInt8] {
-      try GitIgnore.check(byteCount: file.byteCount)
-      return try VersionFiles(listing.version, readerPool).bytes(of: file)
+    let (sent, stored) = (body["gitIgnore"]?.string.map { Array($0.utf8) }, present[GitIgnore.fileName])
+    let filter = try LeftOutSecrets.filter(byteCount: sent.map { UInt64($0.count) } ?? stored?.byteCount ?? 0) {
+      try sent ?? stored.map(VersionFiles(listing.version, readerPool).bytes) ?? []
     }
-    let rules = try GitIgnore(
-      body["gitIgnore"]?.string.map { Array($0.utf8) } ?? present[".gitignore"].map(stored) ?? [])
+    var secrets = LeftOutSecrets(of: name)
     var (sizes, largeSizes) = ([UInt64](), [UInt64]())
     let answers = try files.map { file -> JSON in
       let (path, size) = (file["path"]?.string ?? "", min(file["size"]?.unsigned ?? 0, 1 << 50))
-      if path.utf8.count <= 1_024, rules.ignores(path) {
+      func sample() -> [UInt8]? { file["sample"]?.string.flatMap(Base64.decode) }
+      // Clients leave it to the server to apply their `.gitignore`.
+      if path.utf8.count <= 1_024,
+        secrets.leavesOut(path, byteCount: size, filter, content: sample)
+          || filter.gitIgnore.ignoredDepth(of: PathPattern.names(path)) != nil
+      {
         return ["path": .string(path), "uploadMode": "regular", "shouldIgnore": true]
       }
       try Commit.check(path: path)
@@ -58,18 +64,24 @@ struct UploadHandler {
     try Publisher.checkReplicas(readerPool.access(for: request.caller))
     // Check for space now, since Xet clients do not show the error messages of upload requests.
     try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name, from: request.sender))
+    var warnings: [String] = []
     // Only a warning, since the client may not use Xet, and a file of the same size may be unchanged.
     if case let most = 2 * uploads.missingByteCount(of: largeSizes, for: name, from: request.sender), most > 0,
       let shortage = uploads.shortage(of: most)
     {
-      request.warn("this upload may fail: \(shortage); \(Self.xetSpace)")
+      warnings.append("this upload may fail: \(shortage); \(Self.xetSpace)")
     }
     if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
       let text =
         "the Python client cannot download a file above 50 GB, such as "
         + "\(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")); split the file into smaller shards"
-      request.warn(text)
+      warnings.append(text)
       readerPool.settings.warn("\(name): \(text)")
+    }
+    if !secrets.tell(request, earlier: listing.files, beside: warnings, log: readerPool.settings.warn),
+      !warnings.isEmpty
+    {
+      request.warn(warnings.joined(separator: ". "))
     }
     request.answer(["files": .array(answers)])
   }

@@ -60,6 +60,13 @@ final class Uploads: Sendable {
     var endTime: UInt64 = 0
     /// Whether the item has been consumed: a content by a commit, or a xorb by a shard.
     var isUsed = false
+
+    /// Reads a whole content into memory.
+    func bytes() throws -> [UInt8] {
+      let input = try file.open()
+      defer { try? input.close() }
+      return try StoreError.telling("read", file.path) { try input.bytes(Int(byteCount)) }
+    }
   }
 
   /// How long an item waits for its commit, and how long it stays after that for a second one.

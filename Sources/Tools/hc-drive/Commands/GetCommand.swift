@@ -62,8 +62,13 @@ struct GetCommand: ParsableCommand {
     let exclusions = Exclusions(choice, in: folder)
     let known = Set(files.map(\.path))
     files.removeAll(where: exclusions.excludes)
-    let others = try deletes ? target.files(at: place, exclusions).filter { !known.contains($0) } : []
+    // Publishing leaves a folder's secrets out of the model, so the folder may have their only copy.
+    let leftOut = open.version == nil ? nil : LeftOutFiles(in: folder, exclusions)
+    let others = try (deletes ? target.files(at: place, exclusions) : []).filter {
+      !known.contains($0) && (try? leftOut?.isSecret($0)) != true
+    }
     exclusions.tell("keeping")
+    leftOut?.tell("keeping")
     try check(files, deleting: others, in: target)
     let data = Output.standard()
     defer { try? data.flush() }

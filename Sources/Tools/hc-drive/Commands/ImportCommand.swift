@@ -1,4 +1,5 @@
 import ArgumentParser
+import HubProtocol
 import Hyperdrive
 import JSON
 import ToolKit
@@ -40,7 +41,7 @@ struct ImportCommand: ParsableCommand {
     if inPlace, drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
     let open = try dryRun ? OpenDrive(reading: drive) : OpenDrive(writing: drive)
     let exclusions = Exclusions(choice, in: folder)
-    let source = try FolderSource(folder, exclusions, StampTable(open.drive), followsLinks: followsLinks)
+    let source = try FolderSource(folder, exclusions, nil, StampTable(open.drive), followsLinks: followsLinks)
     exclusions.tell("leaving out")
     if deletes, !allowsEmpty, source.files.isEmpty, try !open.drive.members().isEmpty {
       throw ToolError(
@@ -51,6 +52,11 @@ struct ImportCommand: ParsableCommand {
       source: source, open: open, contents: try dryRun ? nil : open.contentStore(),
       inPlace: try inPlace && open.allowsInPlace(drive.location))
     let steps = try job.run(deletes: deletes)
+    // A drive is an exact copy of its folder, and may be a backup, so it gets the secrets too.
+    let secrets = steps.filter { $0.kind != .remove && KnownSecret.isName($0.path.names) }.map(\.path)
+    if !secrets.isEmpty {
+      Messages.warning("every reader of the drive gets these files, which look like secrets: \(secrets.listed())")
+    }
     let output = Output.standard()
     for step in steps { try output.write(step, options) }
     try output.flush()

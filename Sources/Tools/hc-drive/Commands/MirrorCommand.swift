@@ -134,7 +134,7 @@ struct MirrorCommand: ParsableCommand {
         var all = try FileChoice.parse([])
         all.included = ["*"]
         let draft = try FolderDraft(
-          folder.path, Exclusions(all, in: folder.path), followsLinks: false, of: name, branch: publishing.branch,
+          folder.path, Exclusions(all, in: folder.path), nil, followsLinks: false, of: name, branch: publishing.branch,
           registry.location, access)
         let outcome = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access) {
           version, registry in

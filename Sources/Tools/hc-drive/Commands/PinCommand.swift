@@ -18,6 +18,11 @@ struct PinCommand: ParsableCommand {
   @OptionGroup var version: PublicationOptions
   @OptionGroup var state: VersionOptions
 
+  @Option(
+    name: .customLong("include"),
+    help: ArgumentHelp("Publish the secrets that match this pattern; repeatable.", valueName: "pattern"))
+  var included: [String] = []
+
   @Argument(help: "The name of the model, which is created if it is missing.")
   var name: String
 
@@ -51,8 +56,23 @@ struct PinCommand: ParsableCommand {
       reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true, over: nodes)
     try checkFork(of: open.drive, name, signed)
     if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
+    try refuseSecrets(in: open.drive)
     let result = try publisher.run(open, source: ModelVersion.pinned, registry.location, access)
     try version.report(result, of: name, options)
+  }
+
+  /// A version is the whole state of the drive, so no file can be left out.
+  private func refuseSecrets(in drive: Drive) throws {
+    var choice = try FileChoice.parse([])
+    choice.included = included
+    let leftOut = LeftOutFiles(in: drive, Exclusions(choice, in: nil))
+    let secrets = try drive.files().collect().map(\.path).filter(leftOut.isSecret)
+    guard let first = secrets.min() else { return }
+    throw ToolError(
+      .refused,
+      "nothing was published, because the drive has files that look like secrets: \(secrets.listed(atMost: 20))",
+      hint: "publish the drive's folder with \(here: "hc-drive publish"), which leaves them out, or pass "
+        + "--include \(first.pattern) to publish such a file")
   }
 
   /// Nodes keep the blocks of the earlier versions, and a log cannot have both.

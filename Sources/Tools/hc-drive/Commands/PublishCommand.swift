@@ -44,13 +44,18 @@ struct PublishCommand: ParsableCommand {
       Messages.warning("creating a second model beside \(twin); the two names differ only in upper and lower case")
     }
     let exclusions = Exclusions(choice, in: folder)
+    let leftOut = LeftOutFiles(in: folder, exclusions, followsLinks: followsLinks)
     let draft = try FolderDraft(
-      folder, exclusions, followsLinks: followsLinks, of: name, branch: version.branch, registry.location, access
+      folder, exclusions, leftOut, followsLinks: followsLinks, of: name, branch: version.branch, registry.location,
+      access
     ) {
       exclusions.tell("leaving out")
-      try check($0)
+      leftOut.tell("leaving out", isPublishing: true)
+      try warn(of: leftOut.secrets, in: before)
+      try leftOut.refuseIgnored(beside: $0.files.keys)
+      try check($0, hasSecrets: !leftOut.secrets.isEmpty)
     }
-    try Suspects(in: draft.open.drive, exclusions).warn()
+    try Suspects(in: draft.open.drive).warn()
     let result = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access)
     if let former {
       Messages.note(
@@ -67,7 +72,21 @@ struct PublishCommand: ParsableCommand {
       ? registry.entries.get(name)?.driveKey : nil
   }
 
-  private func check(_ source: FolderSource) throws {
+  /// Leaving out a secret does not withdraw the copy that the branch has already.
+  private func warn(of secrets: [DrivePath], in registry: SignedRegistry) throws {
+    guard !secrets.isEmpty, let head = try registry.notes.ref(name, version.branch) else { return }
+    let earlier = Set(try registry.version(name, head.id).files.map { "/\($0.path)" })
+    let exposed = secrets.filter { earlier.contains($0.description) }
+    guard !exposed.isEmpty else { return }
+    Messages.warning(
+      evenIfQuiet: "readers can still download \(exposed.listed()) from the version \(head.id.short); "
+        + "change such a secret, and remove the versions that have it with \(here: "hc-drive delete")")
+  }
+
+  private func check(_ source: FolderSource, hasSecrets: Bool) throws {
+    if source.files.isEmpty, hasSecrets {
+      throw ToolError(.refused, "nothing was published, because \(folder) has no files other than secrets")
+    }
     guard !source.files.isEmpty else {
       throw ToolError(.refused, "\(folder) has no files to publish", hint: "check that the folder's disk is mounted")
     }

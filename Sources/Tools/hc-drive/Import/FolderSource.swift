@@ -1,4 +1,5 @@
 import Glibc
+import HubProtocol
 import Hypercore
 import Hyperdrive
 import Models
@@ -14,6 +15,7 @@ final class FolderSource: MirrorSource {
   private let fullPath: String
   let table: StampTable
   private let exclusions: Exclusions
+  private let leftOut: LeftOutFiles?
   private let followsLinks: Bool
   /// The folders from the root to the one that is being read.
   private var openFolders: Set<FileIdentity> = []
@@ -39,9 +41,12 @@ final class FolderSource: MirrorSource {
 
   /// Finds all files and links in a folder. Other things, such as sockets and empty folders, are left out.
   ///
+  /// - Parameter leftOut: keeps secrets and ignored files out of a model; nil copies those files too.
   /// - Throws: ``ToolError`` for a name that a drive cannot have.
-  init(_ path: String, _ exclusions: Exclusions, _ table: StampTable, followsLinks: Bool) throws {
-    (self.exclusions, self.table, self.followsLinks) = (exclusions, table, followsLinks)
+  init(
+    _ path: String, _ exclusions: Exclusions, _ leftOut: LeftOutFiles?, _ table: StampTable, followsLinks: Bool
+  ) throws {
+    (self.exclusions, self.leftOut, self.table, self.followsLinks) = (exclusions, leftOut, table, followsLinks)
     root = try OpenFolder(path)
     guard let fullPath = FullPath.resolve(path) else { throw ToolError.system("cannot read the folder \(path)", errno) }
     self.fullPath = fullPath
@@ -96,7 +101,7 @@ final class FolderSource: MirrorSource {
     throw ToolError(
       .refused,
       "cannot copy the folder \(folder) into a drive, because it is a hypertools store and contains secret keys",
-      hint: "keep the store outside the folder that you import or publish")
+      hint: "keep the store outside the folder that you import or publish, or skip the store with --exclude")
   }
 
   /// The status of the file or folder that a link leads to.
@@ -145,13 +150,16 @@ final class FolderSource: MirrorSource {
     guard var status = try found.get() else { return _ = vanished.insert(path) }
     if followsLinks, status.isLink { status = try follow(root.place(path)) }
     if status.isFolder {
-      try scan(path, FileIdentity(status))
-    } else if status.isLink {
+      if try leftOut?.leavesOut(folder: path) != true { try scan(path, FileIdentity(status)) }
+      return
+    }
+    guard status.isLink || status.isRegular, try leftOut?.verdict(on: path) ?? .publish == .publish else { return }
+    if status.isLink {
       guard let link = try root.link(path.relative) else { return _ = vanished.insert(path) }
       files[path] = SourceFile(path: path, link: DriveLinks.portable(link, at: path, in: fullPath), byteCount: nil) {
         { nil }
       }
-    } else if status.isRegular {
+    } else {
       let stamp = FileStamp(status)
       stamps[path] = stamp
       files[path] = SourceFile(

@@ -1,5 +1,6 @@
 import ByteCoding
 import Glibc
+import HubProtocol
 import HypercoreCrypto
 import Hyperdrive
 import JSON
@@ -31,10 +32,16 @@ struct FolderCheck {
       }
       if try !has(file, at: path, in: target, &progress) { steps.append((.change, path)) }
     }
-    steps += try target.files(at: .root, exclusions, withAnyName: true).filter { !known.contains($0) }.map {
-      (.add, $0)
+    // A folder matches the version that was published from it, although the version lacks its secrets and caches.
+    let leftOut = LeftOutFiles(in: folder, exclusions)
+    for path in try target.files(at: .root, exclusions, withAnyName: true) where !known.contains(path) {
+      switch try? leftOut.verdict(on: path) {
+      case .secret, .cache: break
+      case .publish, .ignored, nil: steps.append((.add, path))
+      }
     }
     exclusions.tell("leaving out")
+    leftOut.tell("leaving out")
     let output = Output.standard()
     for (kind, path) in steps.sorted(by: { $0.1 < $1.1 }) {
       try options.json

@@ -17,7 +17,8 @@ struct FolderDraft {
   private let isMember: Bool
 
   init(
-    _ folder: String, _ exclusions: Exclusions, followsLinks: Bool, of name: String, branch: String,
+    _ folder: String, _ exclusions: Exclusions, _ leftOut: LeftOutFiles?, followsLinks: Bool, of name: String,
+    branch: String,
     _ location: StoreLocation,
     _ access: RegistryAccess, check: (FolderSource) throws -> Void = { _ in }
   ) throws {
@@ -31,7 +32,7 @@ struct FolderDraft {
     let turn = try StoreLock(writing: directory, onWait: Waiting.forStore)
     defer { withExtendedLifetime(turn) {} }
     open = OpenDrive(published.drive, in: store, text: name)
-    let source = try FolderSource(folder, exclusions, StampTable(open.drive), followsLinks: followsLinks)
+    let source = try FolderSource(folder, exclusions, leftOut, StampTable(open.drive), followsLinks: followsLinks)
     try check(source)
     try Publication.checkSize(ofPaths: source.files.keys.map { $0.bytes.count - 1 })
     var mirror = FolderImport(source: source, open: open, contents: try open.contentStore(), inPlace: !isMember)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HubProtocol
 import Hyperdrive
 import ToolKit
 
@@ -11,7 +12,8 @@ struct FileChoice: ParsableArguments {
 
   @Option(
     name: .customLong("include"),
-    help: ArgumentHelp("Include files that match this pattern, even .git or .cache; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp("Include files that match this pattern, even secrets or .git; repeatable.", valueName: "pattern")
+  )
   var included: [String] = []
 }
 
@@ -22,6 +24,7 @@ final class Exclusions {
     let text: String
     let patterns: [PathPattern]
     let excludes: Bool
+    let isCatchAll: Bool
     var hasMatched = false
   }
 
@@ -34,13 +37,14 @@ final class Exclusions {
   /// What was left out though no option said so.
   private(set) var privatePaths: [DrivePath] = []
 
-  init(_ choice: FileChoice, in folder: String) {
+  /// - Parameter folder: the folder on the disk, with which a pattern may begin; nil for the files of a drive.
+  init(_ choice: FileChoice, in folder: String?) {
     func rule(_ option: String, _ text: String, excludes: Bool) -> Rule {
       let isNegated = excludes && text.utf8.first == UInt8(ascii: "!")
       let pattern = String(decoding: text.utf8.dropFirst(isNegated ? 1 : 0), as: UTF8.self)
       return Rule(
         text: "\(option) \(text)", patterns: [PathPattern(pattern)] + Self.completed(pattern, in: folder),
-        excludes: excludes && !isNegated)
+        excludes: excludes && !isNegated, isCatchAll: GitIgnore.isCatchAll(pattern))
     }
     rules =
       choice.excluded.map { rule("--exclude", $0, excludes: true) }
@@ -48,8 +52,8 @@ final class Exclusions {
   }
 
   /// What a pattern means if it begins with a way to the folder, as the shell completes it.
-  private static func completed(_ text: String, in folder: String) -> [PathPattern] {
-    guard let root = FullPath.resolve(folder).map(PathPattern.names) else { return [] }
+  private static func completed(_ text: String, in folder: String?) -> [PathPattern] {
+    guard let folder, let root = FullPath.resolve(folder).map(PathPattern.names) else { return [] }
     let names = PathPattern.names(text)
     for count in names.indices.dropFirst() {
       let start = (text.utf8.first == UInt8(ascii: "/") ? "/" : "") + names[..<count].joined(separator: "/")
@@ -69,8 +73,11 @@ final class Exclusions {
     return true
   }
 
-  /// Whether an option asks for this very file.
-  func includes(_ file: DrivePath) -> Bool { verdict(file, isFolder: false) == false }
+  /// How the options ask for this very file or folder.
+  func inclusion(of names: [String], isFolder: Bool) -> PublicationFilter.Inclusion {
+    let asking = matches(names, isFolder: isFolder).reversed().prefix { !$0.excludes }
+    return asking.isEmpty ? .none : asking.allSatisfy(\.isCatchAll) ? .catchAll : .byName
+  }
 
   /// Whether to leave out a file of a drive.
   func excludes(_ file: DriveFile) -> Bool { excludes(file.path, isLink: file.entry.link != nil) }
@@ -96,14 +103,13 @@ final class Exclusions {
 
   /// What the last rule that matches says.
   private func verdict(_ path: DrivePath, isFolder: Bool) -> Bool? {
-    guard !rules.isEmpty else { return nil }
-    let names = path.parts.map(\.text)
-    var verdict: Bool?
-    for index in rules.indices where rules[index].patterns.contains(where: { $0.matches(names, isFolder: isFolder) }) {
-      rules[index].hasMatched = true
-      verdict = rules[index].excludes
-    }
-    return verdict
+    rules.isEmpty ? nil : matches(path.names, isFolder: isFolder).last?.excludes
+  }
+
+  private func matches(_ names: [String], isFolder: Bool) -> [Rule] {
+    let found = rules.indices.filter { rules[$0].patterns.contains { $0.matches(names, isFolder: isFolder) } }
+    for index in found { rules[index].hasMatched = true }
+    return found.map { rules[$0] }
   }
 
   /// Names patterns that matched nothing, and what was left out without one.

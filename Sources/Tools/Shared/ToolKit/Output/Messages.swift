@@ -26,6 +26,8 @@ public enum Messages {
   public static func hint(_ text: String) { write(.hint, text) }
   /// Prints a warning: something is odd, but the work continues.
   public static func warning(_ text: String) { write(.warning, text) }
+  /// Prints a warning that --quiet does not hide, because the result is not what the user has asked for.
+  package static func warning(evenIfQuiet text: String) { write(.warning, text, evenIfQuiet: true) }
   /// Prints information without a label: `tool: …`.
   public static func note(_ text: String) { write(.note, text) }
 
@@ -56,8 +58,8 @@ public enum Messages {
   /// From then on, messages are dropped instead of waiting for a reader that does not read. For daemons.
   public static func goOnUnread() { unread.withLock { $0 = $0 ?? UnreadOutput(2) } }
 
-  private static func write(_ kind: Kind, _ text: String, _ details: [(String, JSON)] = []) {
-    if options.isQuiet {
+  private static func write(_ kind: Kind, _ text: String, _ details: [(String, JSON)] = [], evenIfQuiet: Bool = false) {
+    if options.isQuiet, !evenIfQuiet {
       let isLeftOut = isSilent.withLock { isSilent in
         if kind != .hint { isSilent = kind != .error }
         return isSilent
