@@ -54,7 +54,9 @@ package enum KnownSecret {
     for line in lines(of: text) where line.first != UInt8(ascii: "#") {
       let words = line.split(maxSplits: 2) { $0 <= 32 }
       let isPermission = words.count > 1 && ["read", "write", "admin"].contains { words[0].starts(with: $0.utf8) }
-      if isToken(isPermission ? words[1] : line) { hasToken = true } else if !isPermission { return false }
+      guard isPermission || isToken(line) else { return false }
+      // People may choose the tokens of a permissions file themselves, with any characters.
+      if !isPermission || words[1].starts(with: "hf_".utf8) && words[1].count >= 16 { hasToken = true }
     }
     return hasToken
   }
