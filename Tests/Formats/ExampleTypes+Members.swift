@@ -16,7 +16,9 @@ extension ExampleTypes {
     "contact": { value in
       var contact = Contact()
       contact.addresses = (value["addresses"]?.array ?? []).compactMap(\.string)
-      (contact.tools, contact.privacy) = (try value.key("tools"), Privacy().turned(private: value["private"] == true))
+      (contact.tools, contact.privacy) = (
+        try value.key("tools"), Privacy(changeCount: value["private"] == true ? 1 : 0)
+      )
       return try coded(contact)
     },
   ]

@@ -17,6 +17,11 @@ struct InitCommand: ParsableCommand {
       "With --cluster: listen on this HOST:PORT while waiting for the other nodes.", valueName: "address"))
   var listen: [ListenAddress] = []
 
+  @Option(
+    help: ArgumentHelp(
+      "The option for strangers, such as --open-write, with which the node's stages will run.", visibility: .hidden))
+  var optionForStrangers: String?
+
   func validate() throws {
     if !listen.isEmpty, !founding.cluster.isGiven {
       throw ValidationError(
@@ -25,5 +30,9 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  func run() throws { try Setup(location: location, options: options, founding: founding, listen: listen).perform() }
+  func run() throws {
+    let setup = Setup(
+      location: location, options: options, founding: founding, listen: listen, optionForStrangers: optionForStrangers)
+    try setup.perform()
+  }
 }

@@ -235,7 +235,7 @@ extension RegistryAdmin: ToolHelp {
     switch verb {
     case "init", "run":
       [
-        "Options": "--store --schema --private --sync",
+        "Options": "--store --schema --public --private --sync",
         "Joining a cluster": "--join --join-file --cluster --cluster-secret --base --system",
         "Output": "--json --hex",
       ]

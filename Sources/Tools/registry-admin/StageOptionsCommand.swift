@@ -15,7 +15,8 @@ struct StageOptionsCommand: ParsableCommand {
   var words: [String] = []
 
   private static let ofInit: Set = [
-    "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex", "--no-create",
+    "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--public", "--system", "--hex",
+    "--no-create",
   ]
 
   func run() throws {
@@ -32,8 +33,11 @@ struct StageOptionsCommand: ParsableCommand {
     }
     if stage == "check" {
       taken += RunCommand.plan(
-        joins: words.contains { $0.hasPrefix("--join") || $0 == "--no-create" }, isPrivate: words.contains("--private"),
+        joins: words.contains { $0.hasPrefix("--join") || $0 == "--no-create" },
         starts: !words.contains("--check") && !words.contains("--version"))
+    }
+    if stage == "init", let option = try RunCommand.parse(words).optionForStrangers {
+      taken.append("--option-for-strangers=\(option)")
     }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
   }

@@ -109,11 +109,6 @@ struct RPCServe: ToolCommand {
   var joins = false
 
   @Flag(
-    name: .customLong("founds-private"),
-    help: ArgumentHelp("With --check: assume that the node will create a private database.", visibility: .hidden))
-  var foundsPrivate = false
-
-  @Flag(
     name: .customLong("before-start"),
     help: ArgumentHelp(
       "With --check: if the store has no database yet, also test that the node can listen on its addresses.",
@@ -169,10 +164,10 @@ struct RPCServe: ToolCommand {
   func run() throws {
     SQLiteLibrary.countNoMemory()
     let nodes = try callsOnly ? .none : dht.serverNodes()
-    let leavesAccessToGrants = try leavesAccessToGrants()
-    if !leavesAccessToGrants { try requireNamedWriters(nodes) }
+    let servesOwner = keyFile != nil && !node.namesWriters
+    if servesOwner { try requireOnlyUnixSockets(nodes) }
     if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
-    try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
+    try http.check()
     let upstream = try fetching.settings(hasHub: http.isServed && node.sharesDrives)
     let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
     let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
@@ -183,8 +178,9 @@ struct RPCServe: ToolCommand {
     if let trashTime { configuration.driver.trashMilliseconds = UInt64(trashTime.milliseconds) }
     configuration.addresses = clusterAddresses ?? (usesStandardAddress ? nil : addresses)
     (configuration.peers, configuration.drainMilliseconds) = (peers.map(\.peer), timeout.milliseconds)
+    if servesOwner { configuration.rights = Rights(RegistryRights(unnamedWriters: .all)) }
     let rights = configuration.rights
-    let web = try http.setup(rights, hasRights: node.rightsFile != nil || leavesAccessToGrants)
+    let web = try http.setup(rights)
     // Only files need large blocks, and threads that share their memory wait for each other.
     if web != nil, node.sharesDrives { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket.
@@ -207,8 +203,14 @@ struct RPCServe: ToolCommand {
     let path = keyFile == nil ? try location.resolve().path : nil
     let host = try path.map { path in
       let store = try location.openNode()
+      try refusePrivateCreation(in: store)
       configuration.driver.sharedLogs = try node.sharedLogs(in: store)
       return try NodeHost(store, directory: path, configuration, reporter)
+    }
+    if try host?.node.privacy().isPrivate == true {
+      for option in try optionsForStrangers() {
+        reporter.problem("\(option) lets no stranger in, because the database is private")
+      }
     }
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
     let book = CallRecorder(
@@ -259,47 +261,31 @@ struct RPCServe: ToolCommand {
     usesStandardAddress ? [ListenAddress.standard.address] : listen.map(\.address).filter { $0 != .dht }
   }
 
-  /// Whether the node needs no option about access: its database has grants or was made private, or it is part of a
-  /// cluster, whose grants it may not have yet. Other machines can then write only with a grant.
-  ///
-  /// - Throws: if the store cannot be read, since the options are then not at fault.
-  private func leavesAccessToGrants() throws -> Bool {
-    if node.cluster.isGiven || checksOnly && (joins || foundsPrivate) { return true }
-    // A server of commands has no store, and a check needs none to be named.
-    guard keyFile == nil, let directory = try? location.resolve().path else { return false }
-    let isLeft = try location.readDatabase(mayChange: !checksOnly || precedesStart) { store in
-      do {
-        let node = try RegistryNode(store)
-        return try node.base.isRecovering || node.privacy() != Privacy() || node.joined() != nil
-          || node.settings().isRestricted()
-      } catch is LogError {
-        // The grants may be in the blocks that the node has yet to fetch.
-        return true
-      }
-    }
-    // A store that has lost its database gets its grants back from its peers.
-    return isLeft ?? (access(directory + "/secrets/registry.note", F_OK) == 0)
+  /// A server of commands that names no writers serves whoever can connect. Only the file of a Unix socket, which has the
+  /// mode 600, limits that to the server's own user.
+  private func requireOnlyUnixSockets(_ nodes: DHTNodes) throws {
+    let shared = addresses.first { if case .unix = $0 { false } else { true } }
+    guard let place = shared.map({ "\($0)" }) ?? (nodes.isChosen ? "this server through the DHT" : nil) else { return }
+    throw ToolError(
+      .usage, "other users can reach \(place), but no option says which callers may run the commands",
+      hints: [
+        "--allow-write KEY admits the caller with that key; `rpc-call --make-identity FILE` creates a caller key",
+        "--rights FILE admits many callers, and you can edit the file while the server runs",
+        "--listen unix:PATH, as the only address, admits only your own user",
+        "--open-write admits everybody",
+      ])
   }
 
-  static let grantHint =
-    "\(here: "registry-admin grant NAME") prints a token that is valid at all nodes. That command needs an "
-    + "existing database: if this node is new, first start it on a local address such as 127.0.0.1"
+  /// The given options that a private database overrules.
+  private func optionsForStrangers() throws -> [String] {
+    [("--open-write", node.openWrite), ("--http-read anyone", try http.opensReading())].filter(\.1).map(\.0)
+  }
 
-  /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
-  private func requireNamedWriters(_ nodes: DHTNodes) throws {
-    let place =
-      addresses.first { !$0.isLocal }.map { "\($0)" }
-      ?? (nodes.isLocal ? nil : "this server through the DHT")
-    if !node.namesWriters, let place {
-      throw ToolError(
-        .usage, "other machines can reach \(place), but no option says which callers may write",
-        hints: (keyFile == nil ? [Self.grantHint] : []) + [
-          "--allow-write KEY or --admin KEY lets the caller with that key write; "
-            + "`rpc-call --make-identity FILE` creates a caller key",
-          "--rights FILE gives permissions to many callers, and you can edit the file while the node runs",
-          "--open-write lets every caller write",
-        ])
-    }
+  /// A node creates a private registry in a store that has only logs or drives.
+  private func refusePrivateCreation(in store: Corestore) throws {
+    guard let option = try optionsForStrangers().first, try RegistryNode.wouldCreate(in: store) else { return }
+    throw ToolError.privateCreation(
+      with: option, remedy: "first run \(here: "registry-admin init --public"), which creates a public database")
   }
 
   private func handlers(_ reporter: Reporter) throws -> [ExactText: any CommandHandler] {

@@ -168,9 +168,9 @@ import Transport
   }
 
   @Test mutating func aStoreKeepsItsSchemaAndItsPrivacy() async throws {
-    (configuration.listen, configuration.isPrivate) = ([.tcp(host: "127.0.0.1", port: 0)], true)
+    (configuration.listen, configuration.isPublic) = ([.tcp(host: "127.0.0.1", port: 0)], false)
     try await DatabaseNode.start(configuration).stop()
-    configuration.isPrivate = false
+    configuration.isPublic = true
     for schema in [Self.schema("other"), Self.schema(more: #", {"name": "new", "type": "uint"}"#)] {
       var other = configuration
       other.schema = schema
@@ -186,30 +186,16 @@ import Transport
     try await node.call("node-status")["private"] == true
   }
 
-  @Test func aRefusedStartLeavesTheDatabasePublic() async throws {
-    try await DatabaseNode.start(configuration).stop()
-    var other = configuration
-    (other.schema, other.isPrivate) = (Self.schema("other"), true)
-    await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
-    let node = try await DatabaseNode.start(configuration)
-    #expect(try await !isPrivate(node))
-    await node.stop()
-  }
-
-  @Test mutating func aNodeThatJoinsTurnsPrivateOnlyIfItsSchemaFits() async throws {
-    configuration.listen = [.tcp(host: "127.0.0.1", port: 0)]
+  @Test(arguments: [false, true]) mutating func aNodeThatJoinsTakesTheSettingOfItsDatabase(isPublic: Bool) async throws
+  {
+    (configuration.listen, configuration.isPublic) = ([.tcp(host: "127.0.0.1", port: 0)], isPublic)
     let first = try await DatabaseNode.start(configuration)
     var other = configuration
     (other.directory, other.join) = (folder.path + "/other", try await first.invite(votes: false))
-    (other.schema, other.isPrivate) = (Self.schema("other"), true)
-    await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
-    #expect(try !RegistryNode(Corestore(directory: other.directory)).privacy().isPrivate)
-
-    (other.directory, other.join, other.schema) = (
-      folder.path + "/third", try await first.invite(votes: false), Self.schema()
-    )
+    other.isPublic = !isPublic
     let second = try await DatabaseNode.start(other)
-    #expect(try await isPrivate(second))
+    #expect(try await isPrivate(first) == !isPublic)
+    #expect(try await isPrivate(second) == !isPublic)
     await second.stop()
     await first.stop()
   }

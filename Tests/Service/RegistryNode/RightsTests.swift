@@ -25,7 +25,7 @@ import Testing
       ["a/x", "b-", "a", "c/a/", nil].map { bearer.grant.refusal(toWrite: $0) == nil } == [
         true, true, false, false, false,
       ])
-    #expect(all.rights.grant(of: key, isLocal: false).refusal(toWrite: nil) == nil)
+    #expect(all.rights.grant(of: key).refusal(toWrite: nil) == nil)
     #expect(all.bearer(of: "\(key)") == nil)
   }
 
@@ -70,12 +70,12 @@ import Testing
     #expect(ClusterGrant(.key(key), rights: ["read:base/"], expiry: nil).lines(named: "ci", at: 0) == [])
   }
 
-  /// The hub calls its node on this machine, with the key that stands for a token.
+  /// The hub calls its node with the key that stands for a token.
   @Test func aLimitHoldsWhereOthersMayWriteAll() throws {
-    let rights = try permits("write:é \(key)", open: .onThisMachine).rights
-    #expect(rights.grant(of: Fixed32(), isLocal: true).refusal(toWrite: "b") == nil)
+    let rights = try permits("write:é \(key)", open: .all).rights
+    #expect(rights.grant(of: Fixed32()).refusal(toWrite: "b") == nil)
     #expect(
-      ["é", "e\u{301}", "b"].map { rights.grant(of: key, isLocal: true).refusal(toWrite: $0) == nil } == [
+      ["é", "e\u{301}", "b"].map { rights.grant(of: key).refusal(toWrite: $0) == nil } == [
         true, false, false,
       ])
   }

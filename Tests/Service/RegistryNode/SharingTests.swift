@@ -155,30 +155,18 @@ import Testing
 
 @Suite struct RegistryRightsTests {
   /// The callers that may write: without a list of writers, with a list, and when writing is open to all.
-  @Test func rightsDependOnKeyAndPlace() {
+  @Test func rightsDependOnTheKey() {
     let keys = (1...3).map { Blake2b.hash([$0]) }
     let (writer, root, stranger) = (keys[0], keys[1], keys[2])
-    let cases: [(RegistryRights, local: [Bool], remote: [Bool])] = [
-      (RegistryRights(unnamedWriters: .onThisMachine), [true, true, true], [false, false, false]),
-      (
-        RegistryRights(unnamedWriters: .onThisMachine, writers: [writer], administrators: [root]),
-        [true, true, true], [true, true, false]
-      ),
-      (
-        RegistryRights(unnamedWriters: .none, writers: [writer], administrators: [root]),
-        [true, true, false], [true, true, false]
-      ),
-      (RegistryRights(unnamedWriters: .all), [true, true, true], [true, true, true]),
-      (RegistryRights(unnamedWriters: .all), [true, true, true], [true, true, true]),
-      (RegistryRights(unnamedWriters: .none), [false, false, false], [false, false, false]),
+    let cases: [(RegistryRights, mayWrite: [Bool])] = [
+      (RegistryRights(unnamedWriters: .none), [false, false, false]),
+      (RegistryRights(unnamedWriters: .none, writers: [writer], administrators: [root]), [true, true, false]),
+      (RegistryRights(unnamedWriters: .all), [true, true, true]),
     ]
-    for (rights, local, remote) in cases {
-      #expect([writer, root, stranger].map { rights.allow($0, isLocal: true, .write) } == local)
-      #expect([writer, root, stranger].map { rights.allow($0, isLocal: false, .write) } == remote)
-      for isLocal in [true, false] {
-        #expect(rights.allow(stranger, isLocal: isLocal, .read) && !rights.allow(stranger, isLocal: isLocal, .admin))
-        #expect(rights.allow(root, isLocal: isLocal, .admin) == rights.administrators.contains(root))
-      }
+    for (rights, mayWrite) in cases {
+      #expect([writer, root, stranger].map { rights.allow($0, .write) } == mayWrite)
+      #expect(rights.allow(stranger, .read) && !rights.allow(stranger, .admin))
+      #expect(rights.allow(root, .admin) == rights.administrators.contains(root))
     }
   }
 }

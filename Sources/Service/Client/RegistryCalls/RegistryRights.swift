@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The rights of callers, which depend on the public key that a caller has proved and on where it connects from.
+/// The rights of callers, which depend on the public key that a caller has proved.
 public struct RegistryRights: Sendable {
   public enum Need: Int, Sendable {
     /// No right: every caller may read.
@@ -16,13 +16,12 @@ public struct RegistryRights: Sendable {
   /// Which callers may write although ``RegistryRights`` does not list their keys.
   public enum Unnamed: Sendable {
     case none
-    case onThisMachine
     case all
   }
 
   /// Which callers may write although their keys are not listed.
   public var unnamedWriters: Unnamed
-  /// The callers that may write from any machine. Administrators may write, too.
+  /// The callers that may write. Administrators may write, too.
   public var writers: Set<Fixed32>
   /// The callers that may add and remove writers. When empty, no caller may.
   public var administrators: Set<Fixed32>
@@ -37,17 +36,13 @@ public struct RegistryRights: Sendable {
   }
 
   /// Whether `caller` has the right `need`.
-  ///
-  /// - Parameter isLocal: whether the caller connects from this machine.
-  public func allow(_ caller: Fixed32, isLocal: Bool, _ need: Need) -> Bool {
-    grant(of: caller, isLocal: isLocal).right.includes(need)
-  }
+  public func allow(_ caller: Fixed32, _ need: Need) -> Bool { grant(of: caller).right.includes(need) }
 
   /// A caller's permissions. ``unnamedWriters`` does not apply to a key that a rights file lists.
-  package func grant(of caller: Fixed32, isLocal: Bool) -> Grant {
+  package func grant(of caller: Fixed32) -> Grant {
     if administrators.contains(caller) { return Grant(.admin) }
     if writers.contains(caller), grants[caller]?.right != .admin { return Grant(.write) }
-    return grants[caller] ?? Grant(isOpen(toLocal: isLocal) ? .write : .read)
+    return grants[caller] ?? Grant(unnamedWriters == .all ? .write : .read)
   }
 
   package mutating func add(_ grant: Grant, for key: Fixed32) {
@@ -57,13 +52,5 @@ public struct RegistryRights: Sendable {
   /// Whether the operator has given the key any right.
   package func names(_ key: Fixed32) -> Bool {
     grants[key] != nil || writers.contains(key) || administrators.contains(key)
-  }
-
-  private func isOpen(toLocal isLocal: Bool) -> Bool {
-    switch unnamedWriters {
-    case .none: false
-    case .onThisMachine: isLocal
-    case .all: true
-    }
   }
 }

@@ -46,8 +46,8 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     public var peers: [PeerAddress] = []
     /// The keys of the callers that may write from outside this process.
     public var writers: Set<Fixed32> = []
-    /// Makes the database private. One that is private stays so, whatever this says.
-    public var isPrivate = false
+    /// Whether a database that this start creates lets everybody read. An existing database keeps its setting.
+    public var isPublic = false
     /// The name that all members see; by default that of the host.
     public var name: String?
     /// Gets the lines that `rpc-serve` would print, on any thread.
@@ -93,7 +93,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
       let bytes = Array(schema.utf8)
       return try Description(JSON(parsing: bytes), name: "schema", lines: SourceLines(bytes))
     }
-    do { return try await start(configuration, NodeSetup(description, isPrivate: configuration.isPrivate)) } catch let
+    do { return try await start(configuration, NodeSetup(description)) } catch let
       mismatch as NodeSetup.Mismatch
     {
       let rest =
@@ -120,16 +120,11 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
       guard let description = setup.description else { return node }
       if configuration.migrates { try await node.migrate(to: description, setup) }
       try await setup.compare(with: Definition(text: node.answer(NodeMethod.describe.rawValue, [])))
-      guard configuration.isPrivate, try await node.call(NodeMethod.nodeStatus.rawValue)["private"] != true else {
-        return node
-      }
+      return node
     } catch {
       await node.stop()
       throw (error as? RPCError)?.orCancellation ?? error
     }
-    // The schema has come only now, and it fits.
-    await node.stop()
-    return try await start(configuration, NodeSetup(nil, isPrivate: true))
   }
 
   /// The life of the node's first thread.
@@ -182,14 +177,14 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     let invitation = try options.join.map { try Invitation(token: $0) }
     let node = try RegistryNode(
       Corestore(directory: options.directory), bootstrap: invitation?.registry,
-      founding: invitation == nil ? setup.founding : nil,
+      founding: invitation == nil ? setup.founding : nil, privacy: options.isPublic ? .public : .private,
       programs: HandlerPrograms(options.operations))
     if let invitation { try Joining(invitation).perform(for: node) }
     let found = node.base.info.members > 0 ? try? node.records.definition() : nil
-    guard found != nil || setup.founding == nil else { return }
-    do { try setup.perform(on: node, holding: found) } catch let mismatch as NodeSetup.Mismatch
-      where options.migrates && !mismatch.isOtherDatabase
-    {}
+    guard let found else { return }
+    do { try setup.compare(with: found) } catch {
+      guard options.migrates, !error.isOtherDatabase else { throw error }
+    }
   }
 
   /// Waits until the node has been added, and has the signed schema. A member that was removed since starts, too.

@@ -44,7 +44,7 @@ public final class RegistryNode {
   package var hasAwaitedAppend = false
   let historyGauge = HistoryGauge()
 
-  /// Opens the node of a store. Creates a new registry when the store holds none.
+  /// Opens the node of a store. Creates a new, private registry when the store holds none.
   ///
   /// - Parameters:
   ///   - store: the root of the store.
@@ -54,30 +54,32 @@ public final class RegistryNode {
     self.store = store
     application = RegistryApplication()
     logGate = LogGate(store)
-    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, nil, .rule)
+    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, nil, .private, .rule)
     try noticeOlderDatabase()
     try loadIdentity()
   }
 
   /// - Parameters:
   ///   - founding: the definition of the database, if a new one is created; nil for a registry.
+  ///   - privacy: the setting of the database, if a new one is created.
   ///   - programs: carries out the operations that the definition leaves to programs.
   package init(
-    _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, programs: (any OperationPrograms)?,
-    applier: Applier = .rule, cacheByteCount: Int = DatabaseView.standardCacheByteCount
+    _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, privacy: Privacy = .private,
+    programs: (any OperationPrograms)?, applier: Applier = .rule,
+    cacheByteCount: Int = DatabaseView.standardCacheByteCount
   ) throws {
     self.store = store
     application = RegistryApplication()
     (application.programs, application.cacheByteCount) = (programs, cacheByteCount)
     logGate = LogGate(store)
-    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, founding, applier)
+    (base, view, serverKeyPair) = try Self.open(store, logGate, application, bootstrap, founding, privacy, applier)
     try noticeOlderDatabase()
     try loadIdentity()
   }
 
   private static func open(
     _ store: Corestore, _ gate: LogGate, _ application: RegistryApplication, _ bootstrap: Fixed32?,
-    _ founding: Definition?, _ applier: Applier
+    _ founding: Definition?, _ privacy: Privacy, _ applier: Applier
   ) throws -> (Autobase, RegistryView, KeyPair?) {
     let logs = store.namespace(Self.namespace)
     if let bootstrap, let known = try Self.baseKey(in: store), known != bootstrap {
@@ -92,6 +94,7 @@ public final class RegistryNode {
       base.gate = gate
       base.usesHandovers = true
       guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
+      try logs.get(key: base.key).setUserData(privacyKey, privacy.encoded())
       if let founding, !founding.isRegistry {
         try founding.requireCallable(after: nil)
         try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())
@@ -103,7 +106,8 @@ public final class RegistryNode {
       }
       return base
     }
-    // One transaction, so that only one of several processes that open an empty store creates the registry.
+    // One transaction, so that only one of several processes that open an empty store creates the registry,
+    // and no crash leaves a database without its privacy setting.
     let base = try store.isReadOnly ? open() : store.write(open)
     let view = try application.database(base)
     view.records.onProgramFailure = FailureLog(log: base.local).add

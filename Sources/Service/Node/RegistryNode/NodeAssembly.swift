@@ -61,8 +61,7 @@ package final class NodeAssembly {
     driver.cards.contact.tools = try node.store.keyPair(named: "replicate").publicKey
     gate = try ConnectionGate(driver, rights, ownKeys: Set([driver.cards.contact.tools, relayKey].compactMap(\.self)))
     service.presentRights = { [unowned self] in
-      // Grants that have not arrived may have ended anonymous writes.
-      if let missing = followGrants(), rights.last.rights.unnamedWriters == .onThisMachine { throw missing }
+      followGrants()
       return rights.current.rights
     }
     service.isSilent = { [unowned self] in driver.cards.presence(of: $0, now: now()) == .silent }
@@ -125,23 +124,19 @@ package final class NodeAssembly {
     return gate.open(to: key, close: close)
   }
 
-  /// Updates the node's ``Rights`` from the grants in the view.
-  ///
-  /// - Returns: the error if they cannot be read. If blocks are missing, the node then fetches them.
-  @discardableResult
-  package func followGrants() -> (any Error)? {
-    guard stage != .order, case let before = grants.stamps else { return nil }
+  /// Updates the node's ``Rights`` from the grants in the view. If their blocks are missing, the node fetches them.
+  package func followGrants() {
+    guard stage != .order, case let before = grants.stamps else { return }
     do { try grants.update(rights, from: node) } catch {
       if !(error is LogError), !exchange(&hasReportedGrants, with: true) {
         onProblem("cannot read the grants, so the last known grants still apply: \(error)")
       }
-      return error
+      return
     }
     hasReportedGrants = false
     if grants.stamps != before {
       driver.cards.settingStamps = grants.stamps
       onDeadline()
     }
-    return nil
   }
 }

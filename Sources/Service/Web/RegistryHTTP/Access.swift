@@ -36,12 +36,12 @@ public struct Access: Sendable {
   /// Give the present tokens, and whether reading needs one, whatever the server's options say.
   package var permits: @Sendable () -> PermissionTable = { PermissionTable() }
   package var isPrivate: @Sendable () -> Bool = { false }
+  /// Whether the database's own setting opens a server that its options have not opened.
+  package var isChosenPublic: @Sendable () -> Bool = { false }
   /// The pages that may read models.
   package var allowedOrigins: [Origin] = []
   /// The pages that may use the database with a token; see ``ApplicationPages``.
   package var applicationOrigins: [Origin] = []
-  /// Whether a server that is open is so for clients over HTTPS, too. They never count as programs of this machine.
-  package var isOpenOverHTTPS = false
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
@@ -55,10 +55,8 @@ public struct Access: Sendable {
     (isOpenIfPublic, self.checksHost, self.address) = (isOpen, checksHost, address)
   }
 
-  package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
-
-  /// Whether reading needs no token at the address to which a request has come.
-  func isOpen(to request: HTTPRequest) -> Bool { isOpen && (isOpenOverHTTPS || !request.isEncrypted) }
+  /// Whether reading needs no token.
+  package var isOpen: Bool { (isOpenIfPublic || isChosenPublic()) && !isPrivate() }
 
   package func listens(at number: UInt16, isEncrypted: Bool = false) {
     (isEncrypted ? encryptedPort : plainPort).number.store(number, ordering: .relaxed)
@@ -186,7 +184,7 @@ public struct Access: Sendable {
       }
       return caller
     }
-    guard isOpen(to: request) else { throw unauthorized(lapse(of: request) ?? Self.needsToken) }
+    guard isOpen else { throw unauthorized(lapse(of: request) ?? Self.needsToken) }
     if checksHost, !request.isEncrypted, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
       throw unauthorized(

@@ -18,9 +18,7 @@ package struct NodeOptions: ParsableArguments {
 
   @Option(
     name: .customLong("allow-write"),
-    help: ArgumentHelp(
-      "Give write permission to the caller with this key; repeatable. With this "
-        + "option, callers that have no permission cannot write.", valueName: "key"))
+    help: ArgumentHelp("Give write permission to the caller with this key; repeatable.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
@@ -29,8 +27,8 @@ package struct NodeOptions: ParsableArguments {
       "Allow the caller with this key to write, and to add and remove members; repeatable.", valueName: "key"))
   var administrators: [KeyArgument] = []
 
-  @Flag(name: .customLong("open-write"), help: "Let every caller write.")
-  var openWrite = false
+  @Flag(name: .customLong("open-write"), help: "Let every caller write, unless the database is private.")
+  package var openWrite = false
 
   @Option(
     name: .customLong("rights"),
@@ -91,7 +89,7 @@ package struct NodeOptions: ParsableArguments {
     ].filter(\.1).map(\.0) + jobs.given
   }
 
-  /// Whether an option says who may write. If none does, callers on this machine may.
+  /// Whether an option says who may write.
   package var namesWriters: Bool { openWrite || !writers.isEmpty || !administrators.isEmpty || rightsFile != nil }
 
   /// - Parameter tokenFile: that of `--http-tokens`.
@@ -102,7 +100,7 @@ package struct NodeOptions: ParsableArguments {
     if let tokenFile { files.append(try RightsFile(tokenFile, hasKeys: false)) }
     configuration.rights = Rights(
       RegistryRights(
-        unnamedWriters: openWrite ? .all : namesWriters ? .none : .onThisMachine, writers: Set(writers.map(\.key)),
+        unnamedWriters: openWrite ? .all : .none, writers: Set(writers.map(\.key)),
         administrators: Set(administrators.map(\.key))), sources: files)
     (configuration.advertised, configuration.jobs) = (advertised.map(\.withHost), JobCommands(jobs))
     configuration.cluster = try cluster.read()

@@ -148,13 +148,14 @@ extension StorePrograms: ProgramSource {
 extension RegistryNode {
   /// Opens the node of a store, with the programs in the store's folder.
   package static func forTool(
-    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule,
-    waitsForPrograms: Bool = true
+    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, privacy: Privacy = .private,
+    applier: Applier = .rule, waitsForPrograms: Bool = true
   ) throws
     -> RegistryNode
   {
     let programs = StorePrograms(of: store)
     if !waitsForPrograms { programs?.stopBlocking() }
-    return try RegistryNode(store, bootstrap: bootstrap, founding: founding, programs: programs, applier: applier)
+    return try RegistryNode(
+      store, bootstrap: bootstrap, founding: founding, privacy: privacy, programs: programs, applier: applier)
   }
 }

@@ -20,7 +20,10 @@ struct FoundingOptions: ParsableArguments {
 
   @OptionGroup var cluster: ClusterOptions
 
-  @Flag(name: .customLong("private"), help: "Let only members and callers with a permission read the database.")
+  @Flag(name: .customLong("public"), help: "Create a database that everybody can read, instead of a private one.")
+  var isPublic = false
+
+  @Flag(name: .customLong("private"), help: "Make the database private, even if it already exists.")
   var isPrivate = false
 
   @Option(
@@ -38,11 +41,20 @@ struct FoundingOptions: ParsableArguments {
   var neverCreates = false
 
   func validate() throws {
+    if isPublic, isPrivate { throw ValidationError("only one of --public and --private can be given") }
     let given = [("--join", join != nil), ("--join-file", joinFile != nil), ("--cluster", cluster.isGiven)].filter(\.1)
     // All nodes of a cluster have the same options, and one of them creates the database.
     let others = [("--base", bootstrap != nil), ("--schema", schema != nil && !cluster.isGiven)].filter(\.1)
     guard !given.isEmpty, case let all = given + others, all.count > 1 else { return }
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
+  }
+
+  /// Refuses to create a private database for a node whose options expect strangers.
+  ///
+  /// - Parameter option: the node's first option that is meant for strangers, if any.
+  func checkCreation(forNodeWith option: String?) throws(ToolError) {
+    guard let option, !isPublic else { return }
+    throw .privateCreation(with: option, remedy: "add --public to create a database that everybody can read")
   }
 
   var isInvited: Bool { join != nil || joinFile != nil }

@@ -20,6 +20,8 @@ struct Setup {
   var options: OutputOptions
   var founding: FoundingOptions
   var listen: [ListenAddress]
+  /// The first option of the node that is meant for strangers, if any.
+  var optionForStrangers: String?
   var purpose = Purpose.initialize
   /// The start that needs the store, if any.
   var attempt: StartAttempt?
@@ -38,12 +40,14 @@ struct Setup {
     if checkpoint != nil, bootstrap == nil, try !location.hasDatabase() {
       throw ToolError(.usage, "--system requires --base, unless the store already has a database")
     }
-    let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
+    let setup = try NodeSetup(founding.schema.map(DescriptionFile.read))
     let cluster = try founding.cluster.read()
     let needsDatabase = founding.neverCreates && bootstrap == nil && cluster == nil
     let folder = try location.resolve().path
     let isEmpty = ["/store.db", "/secrets/seed"].allSatisfy { access(folder + $0, F_OK) != 0 && errno == ENOENT }
     if needsDatabase, isEmpty { throw Self.noDatabase(in: folder) }
+    // A creation that is refused leaves no store behind. With --cluster, only the other nodes can tell whether this one creates.
+    if isEmpty, bootstrap == nil, cluster == nil { try founding.checkCreation(forNodeWith: optionForStrangers) }
     let store = try openStore()
     let isNew = try !RegistryNode.hasRegistry(store)
     // A store that has kept its secrets creates nothing: the node waits for its peers to send the database back.
@@ -51,11 +55,16 @@ struct Setup {
     if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
     let found = try database(of: cluster, for: store)
     bootstrap = found?.registry ?? bootstrap
+    if bootstrap == nil, try RegistryNode.wouldCreate(in: store) {
+      try founding.checkCreation(forNodeWith: optionForStrangers)
+    }
     // A new database has no second history of any log.
     if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
     let node: RegistryNode
     do {
-      node = try .forTool(store, bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
+      node = try .forTool(
+        store, bootstrap: bootstrap, founding: setup.founding, privacy: founding.isPublic ? .public : .private,
+        waitsForPrograms: false)
     } catch RegistryNodeError.otherRegistry(let expected, let found) where invitation != nil {
       var error = RegistryNodeError.otherRegistry(expected: expected, found: found).toolError
       error.hints = [Invitation.needlessHint(founding.joinOption), "to join, choose another folder with --store"]
@@ -63,8 +72,7 @@ struct Setup {
     }
     try invitation?.join(node, option: founding.joinOption)
     try found.map(node.remember)
-    let standing = try Standing(node)
-    let schema = standing.schema
+    let schema = try KnownSchema(node)
     let keys = try Keys(node)
     if let checkpoint, [keys.base, keys.view, keys.local, keys.server].contains(checkpoint) {
       throw ToolError(
@@ -78,7 +86,10 @@ struct Setup {
           + "already started a separate cluster, with itself as the only member",
         hint: Invitation.needlessHint("--system"))
     }
-    try perform(setup, on: node, holding: schema.definition)
+    try compare(setup, with: schema.definition)
+    // Privacy spreads to all members, so it comes after all refusals.
+    if founding.isPrivate { try node.adopt(node.privacy().turned(private: true)) }
+    let standing = try Standing(node)
     try checkpoint.map(node.base.setCheckpoint)
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
@@ -91,6 +102,7 @@ struct Setup {
       if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
       try output.line("Using storage: \(path)")
       if let own = schema.own { try output.line("Schema: \(own.title)") }
+      try output.line("Access: \(standing.access.text)")
       try output.line(
         isInvited
           ? (cluster == nil ? "My invitation was accepted. " : "") + "I will become a member once I am started."
@@ -112,6 +124,8 @@ struct Setup {
           + "--schema; then run `registry-admin schema set \(SafeText.word(file))` on that store")
     }
     schema.own?.warnOfMissingPrograms(in: path)
+    if founding.isPublic { standing.access.warnOfIgnoredPublic() }
+    if purpose != .start { standing.access.warnIfUnchosen() }
     if node.isPrivacyUnknown {
       Messages.warning(
         "the node refuses unknown peers as a precaution, because its registry may be private: the "
@@ -206,7 +220,7 @@ struct Setup {
   }
 
   /// Says what the store holds, if that is something else than the description says.
-  private func perform(_ setup: NodeSetup, on node: RegistryNode, holding found: Definition?) throws {
+  private func compare(_ setup: NodeSetup, with found: Definition?) throws {
     let file = founding.schema ?? ""
     if found == nil, setup.founding != nil, !founding.cluster.isGiven {
       Messages.warning(
@@ -214,11 +228,11 @@ struct Setup {
           + "database, and the node gets the schema from its peers")
     }
     do {
-      guard try setup.perform(on: node, holding: found) == .earlier else { return }
+      guard let found, try setup.compare(with: found) == .earlier else { return }
       Messages.note(
         "the schema file \(file) is ignored, because the database already has a later version of that "
           + "schema; \(here: "registry-admin schema show") prints the current version")
-    } catch let mismatch as NodeSetup.Mismatch {
+    } catch let mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"
       if mismatch.isOtherDatabase {
@@ -241,9 +255,11 @@ struct Setup {
     let isIndexer: Bool
     let isRecovering: Bool
     let schema: KnownSchema
+    let access: KnownAccess
 
     init(_ node: RegistryNode) throws {
       (isIndexer, isRecovering, schema) = (node.base.isIndexer, node.base.isRecovering, try KnownSchema(node))
+      access = try KnownAccess(node)
     }
   }
 
@@ -255,6 +271,7 @@ struct Setup {
     object["storage"] = .string(storage)
     object["isIndexer"] = standing.map { .bool($0.isIndexer) } ?? .null
     object["isRecovering"] = standing.map { .bool($0.isRecovering) } ?? .null
+    object["private"] = standing?.access.json ?? .null
     object["schema"] = standing?.schema.json ?? .null
     return object
   }

@@ -9,6 +9,7 @@ import ToolKit
 struct NodeRole {
   let (isFounder, isRecovering, isJoining): (Bool, Bool, Bool)
   let (noun, text, serverKey): (String, String, String)
+  let access: KnownAccess
 
   /// Nil for a store without a database, and for a store that cannot be read, whose node reports the cause.
   init?(in location: StoreLocation) {
@@ -26,6 +27,7 @@ struct NodeRole {
     let isRemoved = node.localKey.flatMap { try? node.base.member($0) }?.isRemoved == true
     let isMember = (node.base.isIndexer || isPlain) && schema.definition != nil
     (isFounder, isRecovering, noun) = (node.localKey == node.base.key, node.base.isRecovering, schema.noun)
+    access = try KnownAccess(node)
     serverKey = node.serverKeyPair.map { KeyIdentifier.encode($0.publicKey) } ?? ""
     isJoining = try node.joined() != nil && !isMember && !isRemoved && !node.base.isRecovering
     text =

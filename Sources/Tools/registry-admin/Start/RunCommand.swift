@@ -139,7 +139,8 @@ struct RunCommand: ParsableCommand {
 
   func setUp(for purpose: Setup.Purpose, in attempt: StartAttempt? = nil) throws {
     let setup = Setup(
-      location: location, options: options, founding: founding, listen: listen, purpose: purpose, attempt: attempt)
+      location: location, options: options, founding: founding, listen: listen, optionForStrangers: optionForStrangers,
+      purpose: purpose, attempt: attempt)
     try setup.perform()
   }
 
@@ -168,18 +169,25 @@ struct RunCommand: ParsableCommand {
     return given["--listen"].options.compactMap { $0.value.flatMap(ListenAddress.init(argument:)) }
   }
 
+  /// The first of the server's options that is meant for callers without a permission.
+  var optionForStrangers: String? {
+    // The server has checked these options, and the settings.
+    let given = try? OptionList(words: serverOptions).addingSettings(of: nil) { try Settings().value($0) }
+    return given?.options.first(where: \.isForStrangers)?.description
+  }
+
   /// The flags that tell `rpc-serve --check` what is going to happen to the store.
   ///
   /// - Parameter joins: whether the node gets its database from elsewhere, if the store has none.
-  static func plan(joins: Bool, isPrivate: Bool, starts: Bool) -> [String] {
-    [("--joins", joins), ("--founds-private", isPrivate), ("--before-start", starts)].filter(\.1).map(\.0)
+  static func plan(joins: Bool, starts: Bool) -> [String] {
+    [("--joins", joins), ("--before-start", starts)].filter(\.1).map(\.0)
   }
 
   /// Lets the server check its options, and report what is wrong with them.
   private func check(_ arguments: [String], starts: Bool) throws {
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
     let joins = try founding.isInvited || founding.neverCreates && !location.hasDatabase()
-    let plan = Self.plan(joins: joins, isPrivate: founding.isPrivate, starts: starts)
+    let plan = Self.plan(joins: joins, starts: starts)
     let words = ([arguments[0], "--check"] + arguments[1...] + plan).map { (word: String) in strdup(word) } + [nil]
     defer { for word in words { free(word) } }
     var (process, status) = (pid_t(), Int32())

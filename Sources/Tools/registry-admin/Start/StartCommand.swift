@@ -33,6 +33,7 @@ struct StartCommand: ParsableCommand {
       "Any option of `registry-admin run`; it replaces a saved option of that name. The usual ones:",
       discussion: """
         --schema <file>       Create a database of your own from this schema.
+        --public              Create a database that everybody can read.
         --join <invitation>   Join with an invitation from `registry-admin invite`.
         \(RunCommand.usualOptions)
         """, valueName: "run options"))
@@ -66,6 +67,7 @@ struct StartCommand: ParsableCommand {
       default: wasRunning ? "running" : "resumed"
       }
     try report(outcome, after, node, in: directory)
+    after?.access.warnIfUnchosen()
   }
 
   private typealias Launch = (command: RunCommand, node: BackgroundNode, isNew: Bool, wasRunning: Bool)
@@ -166,6 +168,7 @@ struct StartCommand: ParsableCommand {
         "outcome": .string(outcome), "storage": .string(directory), "processID": .integer(Int64(node.process)),
         "servers": .array(servers.map { .string($0) }), "http": web.map { .string($0) } ?? .null,
         "https": secure.map { .string($0) } ?? .null, "log": node.logPath.map { .string($0) } ?? .null,
+        "private": role?.access.json ?? .null,
       ])
     }
     var table = Table()
@@ -174,6 +177,7 @@ struct StartCommand: ParsableCommand {
     case ("created", let role?): table.add(outcome, "a new \(role.noun) in \(directory)")
     case (_, let role?): table.add(outcome, "as \(role.text) in \(directory)")
     }
+    if let role { table.add("access", role.access.text) }
     for server in servers {
       table.add("address", server.firstIndex(of: "@").map { String(server[$0...].dropFirst()) } ?? "dht")
     }

@@ -28,8 +28,7 @@ final class CommandService: ExtraMethods, @unchecked Sendable {
   ///
   /// - Returns: the error for the caller; nil when the command has accepted the call.
   private func submit(_ call: RPCCall, to handler: any CommandHandler) -> RPCError? {
-    if let text = refusal(ofCommand: call.request.method, for: call.peer.publicKey, isLocal: call.comesFromThisMachine)
-    {
+    if let text = refusal(ofCommand: call.request.method, for: call.peer.publicKey) {
       return .requestFailed(RPCError.Cause(text, code: FailureCode.notAuthorized.rawValue))
     }
     // Only this thread can ask the system.
@@ -41,9 +40,9 @@ final class CommandService: ExtraMethods, @unchecked Sendable {
   }
 
   /// Nobody knows what a command changes, so it needs the right to write all names.
-  func refusal(ofCommand method: String, for caller: Fixed32, isLocal: Bool) -> String? {
+  func refusal(ofCommand method: String, for caller: Fixed32) -> String? {
     let table = rights.current
-    let text = table.rights.grant(of: caller, isLocal: isLocal).refusal(toWrite: nil)
+    let text = table.rights.grant(of: caller).refusal(toWrite: nil)
       .map { table.refusal(of: caller, usual: $0) }
     book.log?.add(caller, method, result: text == nil ? "STARTED" : FailureCode.notAuthorized.rawValue)
     book.log?.flush()

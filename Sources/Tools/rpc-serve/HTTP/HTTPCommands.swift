@@ -15,7 +15,7 @@ extension CommandService: HTTPMethods {
     isAbandoned: @escaping @Sendable () -> Bool,
     _ reply: @escaping (HTTPResponse) -> Void
   ) {
-    if let text = refusal(ofCommand: method, for: caller, isLocal: false) {
+    if let text = refusal(ofCommand: method, for: caller) {
       return reply(Router.refusal(.forbidden, code: FailureCode.notAuthorized.rawValue, text))
     }
     // It only travels through the thread of the command, back to the event loop.

@@ -38,7 +38,7 @@ struct HTTPOptions: ParsableArguments {
     name: .customLong("http-read"),
     help: ArgumentHelp(
       "Who may read over HTTP: anyone, or only clients with a token. By default, a "
-        + "token is needed only if other machines can reach the server.",
+        + "token is needed unless the database was made public. A private database always needs one.",
       valueName: "who"))
   var readers: Readers?
 
@@ -112,18 +112,15 @@ struct HTTPOptions: ParsableArguments {
   private var isUnix: Bool { if case .unix? = listen?.address { true } else { false } }
 
   /// Checks that the options and the settings fit together, and that the certificate is usable, without opening the file of tokens.
-  ///
-  /// - Parameter hasRights: whether tokens may come from a permissions file or from grants.
-  func check(hasRights: @autoclosure () -> Bool) throws {
-    if isServed { _ = try (access(hasRights), secure.endpoint()) }
+  func check() throws {
+    if isServed { _ = try (access(Rights()), secure.endpoint()) }
   }
 
   /// Nil without `--http` and `--https`.
-  func setup(_ rights: Rights, hasRights: @autoclosure () -> Bool) throws -> HTTPSetup? {
+  func setup(_ rights: Rights) throws -> HTTPSetup? {
     guard isServed else { return nil }
     for address in addresses { try address.checkPlace() }
-    var access = try access(hasRights)
-    (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
+    var access = try access(rights)
     access.allowedOrigins = origins.compactMap(Origin.init(typed:))
     access.applicationOrigins = applicationOrigins.compactMap(Origin.init(typed:))
     return HTTPSetup(
@@ -132,8 +129,8 @@ struct HTTPOptions: ParsableArguments {
       permissions: SocketPermissions(group: group, mode: mode))
   }
 
-  /// Other machines need a token even to read, unless the operator says otherwise. So do all clients over HTTPS.
-  private func access(_ hasRights: () -> Bool) throws -> Access {
+  /// Without `--http-read`, the database's setting decides who may read. The client's address never does.
+  private func access(_ rights: Rights) throws -> Access {
     let settings = try Settings()
     let url = self.url ?? settings.value(.httpURL)
     var publicAddress: PublicAddress?
@@ -144,27 +141,16 @@ struct HTTPOptions: ParsableArguments {
       }
     }
     let chosen = try chosenReaders(settings)
-    let exposed = listen.flatMap { $0.address.isLocal ? nil : $0.address }
-    let reached = url ?? exposed.map { "\($0)" }
-    let needsToken = chosen.map { $0 == .token } ?? (reached != nil || listen == nil)
-    if needsToken || chosen == nil && secure.listen != nil, tokenFile == nil, !hasRights() {
-      let cause =
-        reached.map { "other machines can reach \($0)" }
-        ?? (chosen == nil ? "clients over HTTPS need a token" : "reading requires a token")
-      throw ToolError(
-        .usage, "\(cause), but no tokens are configured for HTTP clients",
-        hints: [
-          RPCServe.grantHint,
-          "pass --http-tokens FILE with a file of tokens, which `registry-admin make-token FILE NAME` creates",
-          "pass --http-read anyone to let everybody who can reach the server read",
-        ] + (exposed == nil ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
-    }
     // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
-    let checksHost = !isUnix && (chosen == nil || publicAddress != nil)
-    var access = Access(isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
-    access.isOpenOverHTTPS = chosen == .anyone
+    let checksHost = !isUnix && (publicAddress != nil || chosen == nil && listen?.address.isLocal == true)
+    var access = Access(isOpen: chosen == .anyone, checksHost: checksHost, address: publicAddress)
+    (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
+    if chosen == nil { access.isChosenPublic = { rights.isChosenPublic } }
     return access
   }
+
+  /// Whether the options or the settings say `--http-read anyone`.
+  func opensReading() throws -> Bool { try isServed && chosenReaders(Settings()) == .anyone }
 
   private func chosenReaders(_ settings: Settings) throws -> Readers? {
     guard readers == nil, let text = settings.value(.httpRead) else { return readers }

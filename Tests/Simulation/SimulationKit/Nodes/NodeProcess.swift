@@ -39,7 +39,8 @@ final class NodeProcess {
     store = try Corestore(storage: owner.disk.storage, secrets: owner.secrets)
     store.context.clock = { [unowned owner] in owner.milliseconds }
     node = try RegistryNode(
-      store, bootstrap: owner.world.baseKey, founding: owner.world.definition, programs: owner.program)
+      store, bootstrap: owner.world.baseKey, founding: owner.world.definition,
+      privacy: owner.world.isPrivate ? .private : .public, programs: owner.program)
     node.run = owner.run
     var settings = NodeDriver.Settings()
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
@@ -52,7 +53,6 @@ final class NodeProcess {
     settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)
     (settings.copies.restMilliseconds, settings.trashMilliseconds) = (10_000, 20_000)
-    if owner.world.isPrivate, owner.index == 0 { try node.adopt(node.privacy().turned(private: true)) }
     assembly = try NodeAssembly(
       node, settings, rights: owner.world.rights, generator: SeededGenerator(seed: owner.generator.next()),
       writeMilliseconds: 10_000

@@ -124,10 +124,11 @@ extension SettingTable {
   package func holder(_ name: String) throws -> Setting { try setting((Self.holderPrefix + name).utf8) }
   package func holders() throws -> [Setting] { try settings(beginning: Self.holderPrefix) }
 
-  /// Whether anything was ever granted. Callers on a node's machine then need a permission to write, too.
+  /// Whether anything was ever granted.
   package func isRestricted() throws -> Bool { try restricting().isEmpty }
 
-  /// The operation that must accompany a grant, if that is the first.
+  /// The operation that must accompany a grant, if that is the first. Until a node of release 0.6.0 sees the operation, it
+  /// lets the callers on its machine write.
   package func restricting() throws -> [DatabaseOperation] {
     let flag = try setting("restricted".utf8)
     return flag.value.isEmpty ? [flag.operation(.set, [1])] : []

@@ -8,7 +8,6 @@ import Registry
 package struct GrantFollower {
   /// The state of the settings that the rights reflect.
   package private(set) var stamps = SettingStamps()
-  private var isRestricted = false
   private var holders: [SettingTable.Setting] = []
   /// Signed grants with an unsigned revocation, which a fast-forward takes out of the view for a while.
   private var revoked: Set<SettingTable.Setting> = []
@@ -30,7 +29,7 @@ package struct GrantFollower {
         validTimes = (ends.filter { $0 <= time }.max() ?? 0)..<(ends.filter { $0 > time }.min() ?? .max)
         let lines = holders.flatMap { holder in holder.grants.flatMap { $0.lines(named: holder.holderName, at: time) } }
         let lapses = holders.flatMap(\.grants).compactMap { grant in grant.lapse(at: time).map { (grant.holder, $0) } }
-        rights.setGranted(lines, lapses: Dictionary(lapses) { first, _ in first }, isRestricted: isRestricted)
+        rights.setGranted(lines, lapses: Dictionary(lapses) { first, _ in first })
       }
     }
     try node.base.reading {
@@ -46,7 +45,6 @@ package struct GrantFollower {
     let (signed, newest) = (try node.signedSettings(), node.settings())
     let all = try signed.holders().filter { !$0.value.isEmpty }
     revoked = Set(try all.filter { try revoked.contains($0) || newest.setting($0.name).removalCount > $0.removalCount })
-    isRestricted = try isRestricted || signed.isRestricted()
     (holders, stamps) = (all.filter { !revoked.contains($0) }, new)
   }
 }

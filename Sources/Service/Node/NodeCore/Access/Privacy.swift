@@ -3,21 +3,39 @@ package import ByteCoding
 import Corestore
 import Hypercore
 
-/// Whether a registry is private. Members pass the setting on in their cards, and the highest change count wins.
+/// Whether a database is private. Members pass the setting on in their cards, and the highest change count wins.
+///
+/// | change count | the database is |
+/// |---|---|
+/// | odd | private |
+/// | a multiple of 4096, but not 0 | public by choice |
+/// | any other even number | public, but nobody has chosen that: JavaScript or a release up to 0.6.0 left it so |
+///
+/// Release 0.6.0 adds 1 for each change, and passes any count on, so its nodes follow the choices of later releases.
 package struct Privacy: Sendable, Hashable, Comparable {
-  /// How often the setting was changed. A registry starts out public, so an odd count means private.
+  private static let step: UInt32 = 4_096
+
+  /// The settings of a new database.
+  package static let (`private`, `public`) = (Privacy().turned(private: true), Privacy().turned(private: false))
+
   let changeCount: UInt32
 
-  package init() { changeCount = 0 }
-  init(changeCount: UInt32) { self.changeCount = changeCount }
+  package init(changeCount: UInt32 = 0) { self.changeCount = changeCount }
 
   package var isPrivate: Bool { changeCount % 2 == 1 }
+  /// Whether somebody has asked for a public database. Only then may everybody read over HTTP, too.
+  package var isChosenPublic: Bool { changeCount > 0 && changeCount % Self.step == 0 }
+  package var isUnchosen: Bool { !isPrivate && !isChosenPublic }
 
   package static func < (a: Privacy, b: Privacy) -> Bool { a.changeCount < b.changeCount }
 
-  /// The setting after a change to `wanted`. The highest count is odd, so a registry that has reached it stays private.
+  /// The setting after a choice. Of two choices that start from the same setting, the private one wins. The highest count is
+  /// odd, so a database that has reached it stays private.
   package func turned(private wanted: Bool) -> Privacy {
-    wanted == isPrivate || changeCount == .max ? self : Privacy(changeCount: changeCount + 1)
+    if wanted ? isPrivate : isChosenPublic { return self }
+    let (next, isExhausted) = (changeCount - changeCount % Self.step).addingReportingOverflow(Self.step)
+    if isExhausted { return wanted ? Privacy(changeCount: .max) : self }
+    return Privacy(changeCount: wanted ? next + 1 : next)
   }
 }
 
@@ -27,9 +45,19 @@ extension Privacy: CompactCodable {
 }
 
 extension RegistryNode {
-  private static let privacyKey = "hypertools/privacy"
+  static let privacyKey = "hypertools/privacy"
 
   package func privacy() throws -> Privacy { try kept(Self.privacyKey) ?? Privacy() }
+
+  /// The setting of the database; nil while a node that joins has heard nothing from its peers, and
+  /// while a node that has lost its database cannot tell.
+  package func knownPrivacy() throws -> Privacy? {
+    let stored = try privacy()
+    return isPrivacyUnknown || awaitsPrivacy(having: stored) ? nil : stored
+  }
+
+  /// Whether the node has neither a setting nor any data of its database yet.
+  package func awaitsPrivacy(having privacy: Privacy) -> Bool { privacy == Privacy() && base.info.members == 0 }
 
   /// Stores a privacy setting, unless the stored one is newer.
   package func adopt(_ privacy: Privacy) throws {

@@ -33,7 +33,7 @@ package final class Rights: Sendable {
   }
 
   private let state: Mutex<State>
-  private let privacy = Atomic(false)
+  private let privacy = Atomic<UInt32>(0)
   private let changes = Atomic(0)
 
   package init(_ fixed: RegistryRights = RegistryRights(unnamedWriters: .none), sources: [any RightsSource] = []) {
@@ -51,12 +51,9 @@ package final class Rights: Sendable {
 
   /// Replaces the cluster's grants.
   ///
-  /// - Parameters:
-  ///   - lapses: why the grants of other holders are not in force.
-  ///   - isRestricted: whether callers on this machine need a permission to write from now on.
-  func setGranted(_ lines: [RightsLine], lapses: [RightsLine.Holder: String], isRestricted: Bool) {
+  /// - Parameter lapses: why the grants of other holders are not in force.
+  func setGranted(_ lines: [RightsLine], lapses: [RightsLine.Holder: String]) {
     state.withLock {
-      if isRestricted, $0.fixed.unnamedWriters == .onThisMachine { $0.fixed.unnamedWriters = .none }
       ($0.granted, $0.lapses) = (lines, lapses)
       $0.update()
     }
@@ -96,11 +93,15 @@ package final class Rights: Sendable {
     }
   }
 
-  /// Whether reading needs a permission, too.
-  package var isPrivate: Bool { privacy.load(ordering: .relaxed) }
+  private var setting: Privacy { Privacy(changeCount: privacy.load(ordering: .relaxed)) }
 
-  package func setPrivate(_ isPrivate: Bool) {
-    if privacy.exchange(isPrivate, ordering: .relaxed) != isPrivate { changes.add(1, ordering: .releasing) }
+  /// Whether reading needs a permission, too.
+  package var isPrivate: Bool { setting.isPrivate }
+  package var isChosenPublic: Bool { setting.isChosenPublic }
+
+  /// Sets the privacy that the node enforces.
+  package func setPrivacy(_ new: Privacy) {
+    if privacy.exchange(new.changeCount, ordering: .relaxed) != new.changeCount { changes.add(1, ordering: .releasing) }
   }
 
   /// A counter that increases whenever a caller may have lost a permission. Who sees it increase sees the loss, too.

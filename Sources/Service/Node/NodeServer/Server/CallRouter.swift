@@ -81,9 +81,7 @@ final class CallRouter: RPCService, @unchecked Sendable {
 
 extension RegistryService.Call {
   fileprivate init(_ call: RPCCall) {
-    self.init(
-      caller: call.peer.publicKey, isLocal: call.comesFromThisMachine, method: call.request.method,
-      value: call.request.value)
+    self.init(caller: call.peer.publicKey, method: call.request.method, value: call.request.value)
     isAbandoned = { call.isAbandoned }
     state = call.progress as? CallState ?? CallState()
   }

@@ -44,9 +44,13 @@ package final class ConnectionGate {
   /// Whether only known keys are admitted: the registry is private, or the node cannot tell.
   private var isClosed: Bool { privacy.isPrivate || remembered.privacy == nil }
 
+  /// Whether only known keys may call. A node that has yet to learn the setting has no data, and must still admit unknown
+  /// peers: any of them may be the member that brings the setting.
+  private var refusesCallers: Bool { isClosed || driver.node.awaitsPrivacy(having: privacy) }
+
   /// Whether a caller may use a method. This runs for each call, so it does not reload the permissions files.
   package func admits(_ key: Fixed32, calling method: NodeMethod?) -> Bool {
-    !isClosed || method?.isOpenToStrangers == true || admits(key, rights.last.rights)
+    !refusesCallers || method?.isOpenToStrangers == true || knows(key, rights.last.rights)
   }
 
   private func admits(_ key: Fixed32, _ rights: RegistryRights) -> Bool { !isClosed || knows(key, rights) }
@@ -121,7 +125,7 @@ package final class ConnectionGate {
     {
       (remembered.privacy, remembered.members) = (privacy, members)
     }
-    rights.setPrivate(isClosed)
+    rights.setPrivacy(refusesCallers ? .private : privacy)
     // `registry-admin privacy` waits for the next card.
     if exchange(&driver.cards.contact.privacy, with: privacy) != privacy { driver.cards.renewSoon() }
     if (try? node.privacy()) != privacy, !node.store.isWrittenByOthers { try? node.adopt(privacy) }

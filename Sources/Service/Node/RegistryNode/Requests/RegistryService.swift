@@ -13,8 +13,6 @@ public final class RegistryService {
     public var caller: Fixed32
     public var method: String
     public var value: [UInt8]
-    /// Whether the caller connects from this machine.
-    public var isLocal: Bool
     /// The right that the caller has proved in another way than by its key, such as a token; nil for none.
     public var provenRight: RegistryRights.Need?
     /// The precondition of a write, if it has one.
@@ -46,9 +44,8 @@ public final class RegistryService {
     /// Whether the call adds or removes a member.
     var changesMembers: Bool { RegistryMethod.named(method)?.need == .admin }
 
-    public init(caller: Fixed32, isLocal: Bool = false, method: String, value: [UInt8]) {
+    public init(caller: Fixed32, method: String, value: [UInt8]) {
       self.caller = caller
-      self.isLocal = isLocal
       self.method = method
       self.value = value
       load = LoadName(takenFrom: &self.method)
@@ -83,7 +80,7 @@ public final class RegistryService {
   public let node: RegistryNode
   public let rights: RegistryRights
   /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
-  package var presentRights: (() throws -> RegistryRights)?
+  package var presentRights: (() -> RegistryRights)?
   /// Gives the text with which to refuse a caller, in place of the usual one.
   var refusalText: (_ caller: Fixed32, _ usual: String) -> String = { $1 }
   /// Whether writes record their names in their ``CallState``, for the audit log.
@@ -146,12 +143,12 @@ public final class RegistryService {
     var writes: [(index: Int, operations: MethodHandler.Operations, grant: Grant)] = []
     var looksAtRecords = false
     shares = [:]
-    let present = Result { try calls.contains(where: \.writes) ? presentRights?() : nil }
+    let present = calls.contains(where: \.writes) ? presentRights?() : nil
     let isShutOut = calls.contains(where: \.writes) && isShutOut()
     for (index, call) in calls.enumerated() {
       do {
-        let rights = try (call.writes ? present.get() : nil) ?? rights
-        let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
+        let rights = (call.writes ? present : nil) ?? rights
+        let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller)
         switch try admit(call, grant.right) {
         case .read(let answer): reads.append((index, answer))
         case .write where isShutOut: throw RegistryFailure.shutOut

@@ -25,7 +25,7 @@ package struct APIDescription: Sendable {
   /// Describes a running node to the sender of a request.
   init(_ definition: Definition, commands: [String], _ access: Access, for request: HTTPRequest) {
     (self.definition, self.commands) = (definition, commands)
-    (publicPath, isOpen) = (access.address?.path ?? "", access.isOpen(to: request))
+    (publicPath, isOpen) = (access.address?.path ?? "", access.isOpen)
   }
 
   /// Answers `GET /openapi.json`. The document grows with the schema, so another thread than the node's makes it.

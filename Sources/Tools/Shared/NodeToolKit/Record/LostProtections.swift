@@ -70,24 +70,28 @@ package struct LostProtections {
     }
     guard !expected.options.isEmpty else { return }
     // A node that cannot read its privacy lets no stranger in.
-    let isPrivate = (try? node.privacy().isPrivate) ?? true
+    let privacy = (try? node.privacy()) ?? .private
     for process in Self.processes(record) {
       // The stage for peers turns callers away from a private database, unless it knows their permissions.
-      let isDoor = process.stage == .peers && isPrivate
+      let isDoor = process.stage == .peers && privacy.isPrivate
       let lost = expected.filter { option in
         guard let protection = Protection(rawValue: option.name) else { return false }
+        if protection == .tokenForReading {
+          // Without the option, HTTP is open only in a database that was made public.
+          guard process.options.has(option.name) ? !privacy.isPrivate : privacy.isChosenPublic else { return false }
+        }
         let isOwn = process.stage?.isResponsible(for: option.name) != false || isDoor && protection.namesWriters
         return isOwn && protection.isMissing(in: process.options)
       }
       for protection in lost.names.compactMap(Protection.init) {
-        let writers = protection.namesWriters && !isDoor ? Self.unnamedWriters(of: node, process.options) : nil
+        let isOpen = protection.namesWriters && !privacy.isPrivate && Self.letsEveryCallerWrite(node, process.options)
         let otherwise =
           isDoor && protection.namesWriters
           ? "the stage \"peers\" now rejects the callers that were listed with this option"
           : protection.consequence
         let loss = Loss(
-          options: lost[protection.rawValue], consequence: writers.map { "\($0) may now write" } ?? otherwise,
-          opensWrites: writers != nil && !record.hasOnlyRestoredPermissions,
+          options: lost[protection.rawValue], consequence: isOpen ? "every caller may now write" : otherwise,
+          opensWrites: isOpen && !record.hasOnlyRestoredPermissions,
           restart: restart(process, with: lost, record))
         all.append(loss)
       }
@@ -113,14 +117,10 @@ package struct LostProtections {
     }
   }
 
-  /// Who may write without a permission; nil if nobody may.
-  private static func unnamedWriters(of node: RegistryNode, _ options: OptionList) -> String? {
-    // A node that cannot read its members or its grants takes no such write.
-    guard let key = node.localKey, (try? node.base.member(key))?.isRemoved == false else { return nil }
-    if options.has("--open-write") { return "every caller" }
-    let namesWriters = Protection.allCases.contains { $0.namesWriters && options.has($0.rawValue) }
-    let isOpen = try? node.base.reading { try !node.privacy().isPrivate && !node.settings().isRestricted() }
-    return !namesWriters && isOpen == true ? "every user of this machine" : nil
+  private static func letsEveryCallerWrite(_ node: RegistryNode, _ options: OptionList) -> Bool {
+    // A node that cannot read its members takes no write.
+    guard let key = node.localKey, (try? node.base.member(key))?.isRemoved == false else { return false }
+    return options.has("--open-write")
   }
 
   /// Says how to start a process again with the options that it lacks.

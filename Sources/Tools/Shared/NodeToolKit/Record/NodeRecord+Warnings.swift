@@ -24,11 +24,7 @@ extension NodeRecord {
           ? nil : "the node last ran with \(lost.text), but now does not, so other nodes may not find it"
       }
       guard expected.has(name), protection.isMissing(in: present) else { return nil }
-      let consequence =
-        protection.namesWriters && !namesWriters
-        ? "every user of this machine may now write, unless grants in the database restrict writing"
-        : protection.consequence
-      return "the last run had \(last[name].text), but this run does not: \(consequence)"
+      return "the last run had \(last[name].text), but this run does not: \(protection.consequence)"
     }
   }
 

@@ -23,13 +23,13 @@ package struct OptionList: Equatable {
 
     /// Whether the value holds a shell command, which may have a secret in it.
     package var isCommand: Bool { ["--exec", "--exec-lines", "--apply"].contains(name) }
+    /// Whether the option is meant for callers without a permission, whom a private database does not admit.
+    package var isForStrangers: Bool { name == "--open-write" || name == "--http-read" && value == "anyone" }
     /// Whether the option lets callers do what they otherwise cannot.
-    var opensNode: Bool {
-      ["--open-write", "--exec", "--exec-lines"].contains(name) || name == "--http-read" && value == "anyone"
-    }
+    var opensNode: Bool { isForStrangers || ["--exec", "--exec-lines"].contains(name) }
     /// Whether the option has done its work once the store has a database. An invitation is a secret, too.
     package var actsOnStore: Bool {
-      ["--join", "--join-file", "--base", "--schema", "--private", "--system"].contains(name)
+      ["--join", "--join-file", "--base", "--schema", "--private", "--public", "--system"].contains(name)
     }
     /// Whether the option is the default that `run` spells out for the server.
     package var isDefault: Bool { name == "--sync" && value == "full" }

@@ -1,7 +1,6 @@
 import NodeServer
 import RegistryNode
 import ToolKit
-import Transport
 
 /// An option whose absence does harm that nobody notices, since the node keeps serving.
 package enum Protection: String, CaseIterable {
@@ -22,7 +21,7 @@ package enum Protection: String, CaseIterable {
     case .writers: "the write permission that this option gave no longer applies"
     case .administrators: "the admin permission that this option gave no longer applies"
     case .rights: "the permissions in that file no longer apply"
-    case .tokens: "the tokens in that file are no longer required of HTTP clients"
+    case .tokens: "the tokens in that file no longer work"
     case .tokenForReading: "HTTP clients may now be able to read without a token"
     case .auditLog: "writes are no longer recorded in the audit log"
     case .backup: "this node makes no backups"
@@ -32,7 +31,7 @@ package enum Protection: String, CaseIterable {
     }
   }
 
-  /// Whether the option takes the permission to write away from all callers that no option names.
+  /// Whether the option gives permissions to the callers that it names.
   var namesWriters: Bool { [.writers, .administrators, .rights].contains(self) }
 
   private static let standardTrashTime = Int64(NodeDriver.Settings().trashMilliseconds)
@@ -41,7 +40,7 @@ package enum Protection: String, CaseIterable {
   private func holds(in options: OptionList) -> Bool {
     let given = options[rawValue].options
     switch self {
-    case .tokenForReading: return given.last?.value == "token" || Self.asksForTokenByDefault(options)
+    case .tokenForReading: return given.last?.value == "token"
     case .trash:
       let time = given.last?.value.flatMap { DurationArgument(argument: $0) }
       return (time?.milliseconds ?? 0) > Self.standardTrashTime
@@ -60,15 +59,6 @@ package enum Protection: String, CaseIterable {
     }
   }
 
-  private static func asksForTokenByDefault(_ options: OptionList) -> Bool {
-    let text = options["--http"].options.last?.value
-    let address = text.flatMap {
-      TransportAddress($0.hasPrefix("http://") ? String($0.dropFirst(7).prefix { $0 != "/" }) : $0)
-    }
-    let isOnlyHTTPS = text == nil && options.has("--https")
-    return !options.has("--http-read") && (options.has("--http-url") || address?.isLocal == false || isOnlyHTTPS)
-  }
-
   /// The protections to expect of a node from now on, given that a process of it runs with these options.
   ///
   /// - Parameter stage: nil for a node in one process.
@@ -80,8 +70,7 @@ package enum Protection: String, CaseIterable {
         // Beside `--open-write`, a permission keeps nobody from writing.
         if protection.namesWriters, options.has("--open-write") { continue }
         if protection.namesWriters { expected = expected.filter { $0.name != NodeRecord.restoredMark } }
-        let given = protection == .tokenForReading ? OptionList(name: name, value: "token") : options[name]
-        if expected[name] != given { expected = expected.updated(with: given) }
+        if expected[name] != options[name] { expected = expected.updated(with: options[name]) }
       } else if protection == .trash, options.has(name) {
         expected = expected.filter { $0.name != name }
       }
