@@ -17,9 +17,12 @@ extension HcDrive: ToolHelp {
     "get": #"""
     Download a model into a folder:
       hc-drive get model:acme/tiny --output download
-    Download one file of the version v1 from another node:
+    Let an identity read, and download one file of v1 from another node:
+      registry-admin grant ann --right read \
+        --key "$(rpc-call --make-identity ann.key)"
       hc-drive get model:acme/tiny@v1 config.json --store cache \
-        --server "$(registry-admin key server)@127.0.0.1:9001"
+        --server "$(registry-admin key server)@127.0.0.1:9001" \
+        --identity ann.key
     """#,
     "ls": """
     List all files of a model, with their sizes:

@@ -31,12 +31,16 @@ extension HcLog: ToolHelp {
     "replicate": #"""
     Offer the log events; this prints the KEY@ADDRESS for a peer's --connect:
       hc-log replicate --live --listen 127.0.0.1:9002 events
-    Copy all logs of a base, such as that of a running node, into the store copy:
+    Let an identity read a running node, and copy all logs of the node's base:
+      registry-admin grant ann --right read \
+        --key "$(rpc-call --make-identity ann.key)"
       hc-log replicate --store copy --whole-base "$(registry-admin key base)" \
-        --connect "$(registry-admin key server)@127.0.0.1:9001"
-    Download the view of a running node into the store mirror:
+        --connect "$(registry-admin key server)@127.0.0.1:9001" \
+        --identity ann.key
+    Download only the node's view, into the store mirror:
       hc-log replicate --store mirror "$(registry-admin key view)" \
-        --connect "$(registry-admin key server)@127.0.0.1:9001"
+        --connect "$(registry-admin key server)@127.0.0.1:9001" \
+        --identity ann.key
     """#,
     "info": """
     Show the log events:

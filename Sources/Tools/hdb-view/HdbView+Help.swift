@@ -11,8 +11,10 @@ extension HdbView: ToolHelp {
     "get": #"""
     Print the record of the collection orders whose key is 1:
       hdb-view get orders 1
-    Read the record from another node, and verify the answer with the base key:
-      hdb-view get orders 1 --peer 127.0.0.1:9001 \
+    Let an identity read, and with it verify the answer of another node:
+      registry-admin grant ann --right read \
+        --key "$(rpc-call --make-identity ann.key)"
+      hdb-view get orders 1 --peer 127.0.0.1:9001 --identity ann.key \
         --base "$(registry-admin key base)"
     """#,
     "find": """
@@ -61,10 +63,13 @@ extension HdbView: ToolHelp {
     Show the signed state, for example to compare two nodes:
       hdb-view info --at signed
     """,
-    "nodes": """
-    Ask one node for all nodes of its database:
-      hdb-view nodes --base "$(registry-admin key base)" --peer 127.0.0.1:9001
-    """,
+    "nodes": #"""
+    Let an identity read, and ask one node for all nodes of its database:
+      registry-admin grant ann --right read \
+        --key "$(rpc-call --make-identity ann.key)"
+      hdb-view nodes --peer 127.0.0.1:9001 --identity ann.key \
+        --base "$(registry-admin key base)"
+    """#,
     "schema": """
     List the collections, indexes and operations:
       hdb-view schema

@@ -3,8 +3,9 @@ import ToolKit
 extension RegistryAdmin: ToolHelp {
   static let examples = [
     "": """
-    Start a node with a web UI, see how it is doing, and stop it:
+    Start a node, print a token for its web UI, check the node, and stop it:
       registry-admin start --listen 127.0.0.1:9001 --http 127.0.0.1:8080
+      registry-admin grant me --right read
       registry-admin status
       registry-admin stop
     """,
@@ -69,12 +70,14 @@ extension RegistryAdmin: ToolHelp {
       registry-admin init
     Create a database of your own in the folder shop:
       registry-admin init --store shop --schema shop.json
+    Create a registry that everybody may read:
+      registry-admin init --store open --public
     """,
     "key": """
     Print the key that identifies the database:
       registry-admin key base
-    Call a node by its server key and address:
-      rpc-call --server "$(registry-admin key server)@127.0.0.1:9001" status
+    Print the key by which callers and peers know this node:
+      registry-admin key server
     """,
     "schema": """
     Add a collection with the columns of a CSV file:
@@ -126,12 +129,13 @@ extension RegistryAdmin: ToolHelp {
     Print the registry's collections and indexes:
       registry-admin schema print db.json
     """,
-    "grant": """
-    Print a token that may write below team/ for 90 days:
+    "grant": #"""
+    Print a token that may read and write below team/ for 90 days:
       registry-admin grant ci --right write:team/ --expires 90d
-    Let the owner of an identity file write:
-      registry-admin grant ann --key "$(rpc-call --make-identity ann.key)"
-    """,
+    Let the owner of an identity file read and write everything:
+      registry-admin grant ann --right write \
+        --key "$(rpc-call --make-identity ann.key)"
+    """#,
     "grants": """
     See who may do what:
       registry-admin grants
@@ -149,12 +153,14 @@ extension RegistryAdmin: ToolHelp {
     "privacy": """
     Show the current setting:
       registry-admin privacy
+    Let everybody read:
+      registry-admin privacy public
     Let only members and callers with a permission read:
       registry-admin privacy private
     """,
     "make-token": """
     Create a write token for ann, and add it to the file named permissions:
-      registry-admin make-token permissions ann
+      registry-admin make-token --right write permissions ann
     Add a read-only token:
       registry-admin make-token --right read permissions dashboard
     """,

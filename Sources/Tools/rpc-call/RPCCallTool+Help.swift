@@ -6,9 +6,11 @@ extension RPCCallTool: ToolHelp {
     Load a CSV file into the collection orders on this machine, and query it:
       rpc-call --batch put-orders <orders.csv
       rpc-call list-orders --where 'total>20' --sort total --csv
-    Read one record from a node, given its server key and address:
+    Let an identity read, and call a node by its server key and address:
+      registry-admin grant ann --right read \
+        --key "$(rpc-call --make-identity ann.key)"
       rpc-call --server "$(registry-admin key server)@127.0.0.1:9001" \
-        get-orders '{"id":1}'
+        --identity ann.key get-orders '{"id":1}'
     """#
   ]
 

@@ -5,10 +5,10 @@ extension RPCServe: ToolHelp {
     "": #"""
     Serve the default store, with model files and a web UI:
       rpc-serve --listen 127.0.0.1:9001 --http 127.0.0.1:8080 --drives
-    Answer the method upper with a shell command, without a store:
-      rpc-call --make-identity server.key
+    Answer the method upper with a shell command, for one caller, without a store:
       rpc-serve --key-file server.key --listen 127.0.0.1:9002 \
-        --exec 'upper=tr a-z A-Z'
+        --exec 'upper=tr a-z A-Z' \
+        --allow-write "$(rpc-call --make-identity ann.key)"
     """#
   ]
 
