@@ -59,7 +59,8 @@ class Cluster:
         key = self.must(self.tools, "rpc-call", "--make-identity", "caller.key").output.strip()
         Path("rights").touch(0o600)
         Path("rights").write_text(f"admin {key} soak\n")
-        self.token = self.must(self.tools, "registry-admin", "make-token", "rights", "soak").output.strip()
+        self.token = self.must(self.tools, "registry-admin", "make-token", "--right", "write", "rights",
+                               "soak").output.strip()
         places = random.sample(range(self.scenario.nodes), self.scenario.nodes)
         for place in range(self.scenario.nodes):
             node = self.make(tools, staged=place in places[:self.scenario.staged])
