@@ -78,8 +78,8 @@ struct PublishCommand: ParsableCommand {
     let earlier = Set(try registry.version(name, head.id).files.map { "/\($0.path)" })
     let exposed = secrets.filter { earlier.contains($0.description) }
     guard !exposed.isEmpty else { return }
-    Messages.warning(
-      evenIfQuiet: "readers can still download \(exposed.listed()) from the version \(head.id.short); "
+    Messages.warningDespiteQuiet(
+      "readers can still download \(exposed.listed()) from the version \(head.id.short); "
         + "change such a secret, and remove the versions that have it with \(here: "hc-drive delete")")
   }
 

@@ -104,7 +104,7 @@ final class LeftOutFiles {
       let text =
         "\(deed) files that look like secrets: \(secrets.listed(atMost: 20)); "
         + "pass --include \(first.pattern) to include such a file"
-      if isPublishing { Messages.warning(evenIfQuiet: text) } else { Messages.note(text) }
+      if isPublishing { Messages.warningDespiteQuiet(text) } else { Messages.note(text) }
     }
     if !caches.isEmpty { Messages.note("\(deed) caches that a .gitignore names: \(caches.listed())") }
   }

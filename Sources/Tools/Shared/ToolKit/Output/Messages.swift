@@ -27,7 +27,7 @@ public enum Messages {
   /// Prints a warning: something is odd, but the work continues.
   public static func warning(_ text: String) { write(.warning, text) }
   /// Prints a warning that --quiet does not hide, because the result is not what the user has asked for.
-  package static func warning(evenIfQuiet text: String) { write(.warning, text, evenIfQuiet: true) }
+  package static func warningDespiteQuiet(_ text: String) { write(.warning, text, evenIfQuiet: true) }
   /// Prints information without a label: `tool: …`.
   public static func note(_ text: String) { write(.note, text) }
 
