@@ -61,7 +61,10 @@ package struct Daemon {
     }
     LogTime.begin()
     let unfinished = server.serve(until: termination, statusRequests: statusRequests) {
-      if let host { NodeRecord(directory: host.directory).recordRun(of: configuration.stage, reporter) }
+      if let host {
+        NodeRecord(directory: host.directory)
+          .recordRun(of: configuration.stage, isChosenPublic: host.rights.isChosenPublic, reporter)
+      }
       ready()
       Messages.goOnUnread()
     }

@@ -13,7 +13,7 @@ struct RegistryFindings {
     let names = report.nodes.shortNames(options)
     var verdict = verdict
     verdict.health = report.summary(names, report.rows(options))
-    return (database + waits + members + backups + protections + release + [verdict]).map { finding in
+    return (database + waits + members + backups + privacy + protections + release + [verdict]).map { finding in
       var finding = finding
       finding.briefText = names.shortened(finding.text)
       return finding
@@ -67,6 +67,10 @@ struct RegistryFindings {
   private var backups: [Finding] {
     guard let neglect = report.status.clusterBackup?.neglect else { return [] }
     return [.warn("backup", neglect, hint: QuotedCommand.aimingAll(in: ClusterBackupStatus.remedy, at: .here))]
+  }
+
+  private var privacy: [Finding] {
+    report.access.isUnchosen ? [.warn("privacy", KnownAccess.unchosenProblem, hint: KnownAccess.unchosenRemedy)] : []
   }
 
   private var protections: [Finding] {

@@ -25,6 +25,12 @@ struct KnownAccess {
     return privacy.isUnchosen ? "public (nobody has chosen yet)" : "public (everybody can read)"
   }
 
+  /// Who may read, for `status`.
+  var readers: String {
+    guard let privacy else { return "only permitted keys and tokens, until the node has heard from a member" }
+    return privacy.isPrivate ? "only members, and permitted keys and tokens (private)" : "anyone who can reach a node"
+  }
+
   /// The value of the JSON member `private`.
   var json: JSON { privacy.map { .bool($0.isPrivate) } ?? .null }
 

@@ -50,9 +50,11 @@ extension NodeReport {
     rows.add("database view key", options.text(keys.view), as: .detail)
     rows.add("system key", options.text(keys.system), as: .detail)
     rows.add("RPC server public key", keys.serverText(options), as: keys.server == nil ? .warning : .detail)
-    let readers =
-      status.isPrivate ? "only members, and permitted keys and tokens (private)" : "anyone who can reach a node"
-    rows.add("readers", readers, as: .detail)
+    rows.add("readers", access.readers, as: .detail)
+    if access.isUnchosen {
+      rows.add("privacy", KnownAccess.unchosenProblem, as: .warning)
+      rows.add("to choose", KnownAccess.unchosenRemedy, as: .warning)
+    }
     for key in openDoors {
       let text = "sends no heartbeats; if it runs JavaScript, it serves the logs to anyone who has their keys"
       rows.add("open door", nodes.beside("\(options.text(key)) \(text)"), as: .warning)

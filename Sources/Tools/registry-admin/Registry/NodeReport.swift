@@ -25,6 +25,7 @@ struct NodeReport {
   /// Nil while the node lacks blocks, and until ``measureHistory(_:)``.
   private var history: HistorySize?
   let schema: KnownSchema
+  let access: KnownAccess
   let storeSize: UInt64
   let activity: WriterActivity
   /// The names of the nodes, and which of them are up.
@@ -54,7 +55,7 @@ struct NodeReport {
     isRunning = holder != nil
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
-    schema = try KnownSchema(node)
+    (schema, access) = (try KnownSchema(node), try KnownAccess(node))
     lostProtections = LostProtections(of: node, directory: directory)
     let others =
       NodeWait.ofStore(in: directory) + [answer.silence(processID: holder)].compactMap(\.self)

@@ -148,7 +148,9 @@ struct RunCommand: ParsableCommand {
   func warnOfLosses(except known: [String] = []) {
     // The server has checked these options.
     guard let path = try? location.resolve().path, let given = try? OptionList(words: serverOptions) else { return }
-    for text in NodeRecord(directory: path).warnings(forRunWith: given, except: known) { warn(text) }
+    // The node reports a store that cannot be read. Until then, assume the setting under which the most is lost.
+    let privacy = (try? location.readDatabase(mayChange: false) { try RegistryNode($0).privacy() }) ?? .public
+    for text in NodeRecord(directory: path).warnings(forRunWith: given, privacy, except: known) { warn(text) }
   }
 
   func warnOfUnusedOptions(given words: [String]) {

@@ -76,12 +76,8 @@ package struct LostProtections {
       let isDoor = process.stage == .peers && privacy.isPrivate
       let lost = expected.filter { option in
         guard let protection = Protection(rawValue: option.name) else { return false }
-        if protection == .tokenForReading {
-          // Without the option, HTTP is open only in a database that was made public.
-          guard process.options.has(option.name) ? !privacy.isPrivate : privacy.isChosenPublic else { return false }
-        }
         let isOwn = process.stage?.isResponsible(for: option.name) != false || isDoor && protection.namesWriters
-        return isOwn && protection.isMissing(in: process.options)
+        return isOwn && protection.isMissing(in: process.options, privacy)
       }
       for protection in lost.names.compactMap(Protection.init) {
         let isOpen = protection.namesWriters && !privacy.isPrivate && Self.letsEveryCallerWrite(node, process.options)

@@ -1,10 +1,11 @@
+package import RegistryNode
 import ToolKit
 
 extension NodeRecord {
   /// A sentence for each address and protection of the last run that a new run lacks.
   ///
   /// - Parameter known: the names of options whose change the user has been told of.
-  package func warnings(forRunWith given: OptionList, except known: [String] = []) -> [String] {
+  package func warnings(forRunWith given: OptionList, _ privacy: Privacy, except known: [String] = []) -> [String] {
     // Wrong settings and unreadable files are reported by the node itself, and by its status.
     guard let present = try? given.absolute.addingSettings(of: nil, { try Settings().value($0) }) else { return [] }
     let namesWriters =
@@ -23,7 +24,7 @@ extension NodeRecord {
         return lost.options.isEmpty
           ? nil : "the node last ran with \(lost.text), but now does not, so other nodes may not find it"
       }
-      guard expected.has(name), protection.isMissing(in: present) else { return nil }
+      guard expected.has(name), protection.isMissing(in: present, privacy) else { return nil }
       return "the last run had \(last[name].text), but this run does not: \(protection.consequence)"
     }
   }

@@ -113,8 +113,11 @@ package struct NodeRecord: Sendable {
   /// Records the options of this process, which has begun to serve. A failure is only reported, since a node must also start on a
   /// full disk.
   ///
-  /// - Parameter stage: nil for a node in one process.
-  package func recordRun(of stage: NodeStage?, _ reporter: Reporter) {
+  /// - Parameters:
+  ///   - stage: nil for a node in one process.
+  ///   - isChosenPublic: whether the database lets HTTP clients read without a token. If not, a run without `--http-read token`
+  ///     loses nothing, so that option is no longer expected.
+  package func recordRun(of stage: NodeStage?, isChosenPublic: Bool, _ reporter: Reporter) {
     func attempt(_ step: () throws -> Void) -> Bool {
       do { try step() } catch {
         let cause = (error as? ToolError)?.message ?? "\(error)"
@@ -128,9 +131,12 @@ package struct NodeRecord: Sendable {
       own = try OptionList(commandLine: ProcessArguments.rest).filter { !Self.ofProcess.contains($0.name) }
         .absolute.addingSettings(of: stage) { try Settings().value($0) }
     }
+    let reading = Protection.tokenForReading.rawValue
+    let needless = isChosenPublic || own.has(reading) || stage?.isResponsible(for: reading) == false ? nil : reading
+    let expected = { Protection.expected(after: own, of: stage, before: $0).filter { $0.name != needless } }
     whileLocked {
       // The protections come first: a store of an earlier release has them only in the file of its last run.
-      if isKnown { _ = attempt { try changeProtections { Protection.expected(after: own, of: stage, before: $0) } } }
+      if isKnown { _ = attempt { try changeProtections(expected) } }
       if stage != nil, !hasServingStage { closeEarlierStages() }
       let isWritten = isKnown && attempt { try own.write(to: path(of: stage), comment: Self.comment(getpid())) }
       // Other options than these must not pass for those of the last run.

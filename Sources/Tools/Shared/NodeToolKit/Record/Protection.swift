@@ -49,9 +49,11 @@ package enum Protection: String, CaseIterable {
   }
 
   /// Whether a node with these options lacks the protection, and has a use for it.
-  func isMissing(in options: OptionList) -> Bool {
+  func isMissing(in options: OptionList, _ privacy: Privacy) -> Bool {
     switch self {
-    case .tokens, .tokenForReading: options.servesHTTP && !holds(in: options)
+    case .tokens: options.servesHTTP && !holds(in: options)
+    case .tokenForReading:
+      options.servesHTTP && !holds(in: options) && (options.has(rawValue) ? !privacy.isPrivate : privacy.isChosenPublic)
     case .backupOfSecrets: options.has("--backup") && !holds(in: options)
     // Whoever names a shorter time means it.
     case .trash: !options.has(rawValue)
