@@ -42,6 +42,7 @@ import VerifiedReader
     var configuration = DatabaseNode.Configuration(directory: folder.path + "/store")
     let writer = KeyPair.random()
     (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
+    configuration.isPublic = true
     node = try await DatabaseNode.start(configuration)
     let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)
     defer { client.close() }
