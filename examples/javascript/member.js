@@ -94,15 +94,45 @@ member: hint: add a --peer that has kept the hashes, or replace this member by a
 }
 
 /**
+ * A node opens its channels as soon as it has admitted a peer. If its database is private, it sends a stranger nothing,
+ * and hangs up. So does a node that is stopping, which is why only a second such connection in a row counts.
+ *
+ * @param {string} local this node's local key
+ * @param {string} server this node's server key
+ * @param {typeof adviseMember} advise
+ * @returns {(connection: any) => void} watches a connection whose handshake is complete
+ */
+function watchAdmission (local, server, advise) {
+  /** @type {Map<string, number>} How many connections in a row have ended without a message, by the peer's key. */
+  const refusals = new Map()
+  return (connection) => {
+    const peer = keys.encode(connection.remotePublicKey)
+    let isAdmitted = false
+    connection.on('data', () => { isAdmitted = true })
+    connection.on('close', () => {
+      const count = isAdmitted ? 0 : (refusals.get(peer) ?? 0) + 1
+      if (count === 0) refusals.delete(peer)
+      else refusals.set(peer, count)
+      if (count === 2) console.error(advise(peer, local, server))
+    })
+  }
+}
+
+/** @type {(peer: string, local: string, server: string) => string} */
+const adviseMember = (peer, local, server) => `member: warning: ${peer} does not admit this node: its database is private
+member: hint: at a hypertools member, run \`registry-admin add-writer ${local} --server-key ${server}\``
+
+/**
  * Starts a node by the options of a command line, and prints its keys and the signed state. Closing the database ends
  * the node's connections.
  *
  * @param {string[]} args
  * @param {(line: string) => void} [say]
  * @param {(database: Database) => void} [onCutOff] called when no connected peer can bring the storage up to date
+ * @param {typeof adviseMember} [advise] words the warning that a private peer does not admit this node
  * @returns {Promise<Database>}
  */
-async function start (args, say = console.log, onCutOff = warnOfCut) {
+async function start (args, say = console.log, onCutOff = warnOfCut, advise = adviseMember) {
   const [one, many] = [{ type: 'string' }, { type: 'string', multiple: true }]
   const options = { storage: one, bootstrap: one, listen: one, programs: one, system: one, peer: many }
   const { values } = parseArgs({ args, options: { ...options, 'add-writer': many, help: { type: 'boolean' } } })
@@ -129,6 +159,7 @@ async function start (args, say = console.log, onCutOff = warnOfCut) {
   say(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
   say(`server ${keys.encode(keyPair.publicKey)}`)
 
+  const watchConnection = watchAdmission(keys.encode(base.local.key), keys.encode(keyPair.publicKey), advise)
   const connections = new Set()
   base.on('close', () => connections.forEach((connection) => connection.destroy()))
   /** @type {(isInitiator: boolean, socket: any, key?: Uint8Array) => void} */
@@ -142,6 +173,7 @@ async function start (args, say = console.log, onCutOff = warnOfCut) {
       if (key && !connection.remotePublicKey.equals(key)) return connection.destroy(new Error('Wrong peer key'))
       connection.setKeepAlive(5000)
       base.replicate(connection)
+      watchConnection(connection)
     })
   }
   /** @param {ReturnType<typeof address>} peer */

@@ -15,6 +15,10 @@ const toJSON = (_, value) => typeof value === 'bigint' ? String(value) : value
 /** @type {(name: string, value: any) => any} Takes bytes as they are printed. */
 const fromJSON = (_, value) => value?.type === 'Buffer' && value.data ? b4a.from(value.data) : value
 
+/** @type {(peer: string, local: string, server: string) => string} */
+const advise = (peer, _, server) => `reader: warning: ${peer} does not admit this reader: its database is private
+reader: hint: at a hypertools member, run \`registry-admin grant NAME --right read --key ${server}\``
+
 /**
  * Prints a record, and again after each change, until the database is closed.
  *
@@ -76,7 +80,7 @@ async function follow ([collection, keyText, ...options]) {
   for (;;) {
     /** @type {import('./database').Database} */
     const database = await new Promise((onCutOff, reject) => {
-      start(['--storage', 'reader-corestore', ...options], console.error, onCutOff)
+      start(['--storage', 'reader-corestore', ...options], console.error, onCutOff, advise)
         .then((started) => print(started, collection, key, reached)).catch(reject)
     })
     console.error('reader: this reader cannot catch up: its peers lack the hashes from before their compaction')

@@ -22,12 +22,19 @@ struct AddWriterCommand: AuditedCommand {
     help: "Change whether the member votes, even if too few indexers would then be up to form a majority.")
   var isForced = false
 
+  @Option(
+    help: ArgumentHelp(
+      "Let a JavaScript member into a private database by this key. An existing member keeps its role.",
+      valueName: "key"))
+  var serverKey: KeyArgument?
+
   @Argument(help: "The new node's local key, or its name while it is connected.")
   var writer: NodeArgument
 
   func perform() throws {
     try Membership(
-      change: isPlain ? .addPlain : .add, writer: writer, isDryRun: isDryRun, isForced: isForced, location: location,
+      change: isPlain ? .addPlain : .add, writer: writer, serverKey: serverKey?.key, isDryRun: isDryRun,
+      isForced: isForced, location: location,
       options: options
     ).perform()
   }

@@ -49,7 +49,10 @@ final class UntrustedPeers {
     }
     let answers = results.compactMap { try? $0?.get() }
     if !answers.isEmpty { return answers }
-    for case .failure(let error)? in results { throw error }
+    var failures: [any Error] = []
+    for case .failure(let error)? in results { failures.append(error) }
+    // A refusal will come from every node, so a node that is down must not hide it.
+    if let failure = failures.first(where: { $0 is NodeClient.Refusal }) ?? failures.first { throw failure }
     throw ReadFailure.noNodeAnswers(milliseconds: connections.timeoutMilliseconds)
   }
 

@@ -54,6 +54,12 @@ struct KnownNodes {
   /// The first address in a member's last heartbeat; nil if it advertises none.
   func address(_ key: Fixed32) -> String? { addresses[key] }
 
+  /// The server key in a node's last heartbeat.
+  func server(_ key: Fixed32) -> Fixed32? { nodes[key]?.server }
+
+  /// Whether a heartbeat names this key as that of a node's server or tools.
+  func isCallerKey(_ key: Fixed32) -> Bool { nodes.values.contains { $0.server == key || $0.tools == key } }
+
   /// The name of a node; nil when it sent none.
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }
 

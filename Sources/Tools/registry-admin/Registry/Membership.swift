@@ -13,6 +13,8 @@ import ToolKit
 struct Membership {
   var change: MemberCheck.Change
   var writer: NodeArgument
+  /// The key by which private nodes are to admit the writer, if it sends no heartbeats.
+  var serverKey: Fixed32?
   var isDryRun: Bool
   /// Whether to change the indexers even if too few of them would be up.
   var isForced = false
@@ -41,8 +43,11 @@ struct Membership {
     let store = try location.openNode(isReadOnly: isDryRun)
     let directory = try location.resolve().path
     var live = LiveStatus.ask(directory: directory).status
-    try location.catchUp(live, isForced: isForced)
-    if try dependsOnPresence(live) { live = LiveStatus.listen(directory: directory) }
+    // A member that is locked out may be needed for a majority, so its admission must not wait for one.
+    if try !onlyAdmits(live) {
+      try location.catchUp(live, isForced: isForced)
+      if try dependsOnPresence(live) { live = LiveStatus.listen(directory: directory) }
+    }
     guard !isDryRun else { return try report(store.read { try submit(RegistryNode(store), live) }, nil, live) }
     // One transaction from the checks to the commit, so that no other process changes the members in between.
     let (node, plan) = try store.write {
@@ -60,6 +65,22 @@ struct Membership {
     }
   }
 
+  /// Whether a writer keeps its role. Naming the server key of a plain writer must not give that writer a vote.
+  private func keepsRole(_ member: Member?) -> Bool { serverKey != nil && change == .add && member != nil }
+
+  /// Whether the command only names the server key of a present member.
+  private func onlyAdmits(_ live: LiveStatus?) throws -> Bool {
+    guard serverKey != nil, case let store = try location.openNode(isReadOnly: true) else { return false }
+    return try store.read {
+      let node = try RegistryNode(store)
+      return try node.isWriter() && keepsRole(node.presentMember(find(among: KnownNodes(node, live), at: node)))
+    }
+  }
+
+  private func find(among nodes: KnownNodes, at node: RegistryNode) throws -> Fixed32 {
+    try nodes.find(writer, options) { ((try? node.presentMember($0)) != nil) == (change == .remove) }
+  }
+
   /// Whether it is worth waiting to hear which nodes are up. A new writer is added without that.
   private func dependsOnPresence(_ live: LiveStatus?) throws -> Bool {
     guard change != .remove, live?.nodes?.contains(where: { $0.presence == .checking }) == true else {
@@ -74,7 +95,8 @@ struct Membership {
   private func submit(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
     let nodes = try KnownNodes(node, live)
-    let key = try nodes.find(writer, options) { ((try? node.presentMember($0)) != nil) == (change == .remove) }
+    let key = try find(among: nodes, at: node)
+    if let serverKey { try MemberAdmission(node: node, nodes: nodes, options: options).admit(serverKey, as: key) }
     var check = nodes.check(at: node)
     check.isForced = isForced
     let gate = node.gate(directory: try location.resolve().path)
@@ -85,7 +107,8 @@ struct Membership {
     let roomWarnings =
       try changesIndexers ? nodes.roomWarnings(at: node, except: change == .remove ? key : nil, options) : []
     do {
-      let isNeeded = try WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
+      let isNeeded =
+        try !keepsRole(member) && WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
       return Plan(
         key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded, endsBackups: endsBackups,
         roomWarnings: isNeeded ? roomWarnings : [], indexers: indexers)
@@ -109,6 +132,7 @@ struct Membership {
         ("operation", .string(change.rawValue)), ("appended", .bool(verdict != nil)),
         ("final", verdict.map { .bool($0.isFinal) } ?? .null), ("dryRun", .bool(isDryRun)),
       ])
+      object["serverKey"] = serverKey.map { .string(options.text($0)) }
       object["remainingAccess"] = access?.json
       try output.line(.object(object))
     } else if !plan.isNeeded {
@@ -122,6 +146,9 @@ struct Membership {
       }
     } else {
       try output.line("would \(words.deed)", naming: names)
+    }
+    if let server = serverKey.map(options.text), !options.json {
+      try output.line(isDryRun ? "would admit it by the server key \(server)" : "Its server key \(server) is admitted.")
     }
     try output.flush()
     for warning in plan.roomWarnings { Messages.warning(warning) }

@@ -132,6 +132,21 @@ extension NodeReport {
       rows.add("member", nodes.beside("\(options.text(node.key)) is reached only through another node"), as: .detail)
     }
     for node in status.candidates { rows.add("waits to join", joiningText(node, options), as: .notice) }
+    for peer in refusedPeers { rows.add("not admitted", refusalText(peer, options), as: .notice) }
+    for case (let writer, let server?) in unadmitted {
+      let text =
+        "\(options.text(writer)) gets in only by a permission or by --peer; if it prints the server key "
+        + "\(options.text(server)), \(MemberAdmission.command(writer, server, options)) admits it as a member"
+      rows.add("member", advise(text), as: .notice)
+    }
+  }
+
+  private func refusalText(_ peer: RefusedPeer, _ options: OutputOptions) -> String {
+    let (key, absent) = (options.text(peer.server), unadmitted.filter { $0.guess ?? peer.server == peer.server })
+    let command = MemberAdmission.command(absent.count == 1 ? absent[0].writer : nil, peer.server, options)
+    return advise(
+      "\(key) at \(SafeText.line(peer.address)); if your JavaScript member prints this server key, \(command) admits it; "
+        + "for a reader, run `registry-admin grant NAME --right read --key \(key)`")
   }
 
   private func joiningText(_ node: LiveStatus.Node, _ options: OutputOptions) -> String {

@@ -30,6 +30,9 @@ struct NodeReport {
   let activity: WriterActivity
   /// The names of the nodes, and which of them are up.
   let nodes: KnownNodes
+  let serverKeys: ServerKeys
+  /// The members that a private node does not know by their server keys; empty in a public database.
+  let unadmitted: [(writer: Fixed32, guess: Fixed32?)]
   let answer: LiveStatus.Answer
   let lostProtections: LostProtections
   /// The members of a private database that ignore that setting.
@@ -66,7 +69,11 @@ struct NodeReport {
     // The list of members may not have arrived yet, which is among the waits.
     openDoors = status.isPrivate ? (try? node.membersIgnoringPrivacy(answer.status)) ?? [] : []
     activity = try WriterActivity(node, status.base, window: WriterActivity.standardWindowMilliseconds)
-    nodes = try KnownNodes(node, answer.status)
+    let known = try KnownNodes(node, answer.status)
+    (nodes, serverKeys) = (known, try node.serverKeys())
+    // The list of members may not have arrived yet.
+    let members = status.isPrivate ? (try? node.membersWithoutServerKey()) ?? [] : []
+    unadmitted = members.filter { known.server($0.writer) == nil }
   }
 
   /// A step of its own, since it reads the whole view while the node has stored no count.
@@ -104,6 +111,8 @@ struct NodeReport {
       return "unix:" + (path.hasPrefix("/") ? path : Folder.resolved("/proc/\(process)/cwd/" + path) ?? path)
     }
   }
+
+  var refusedPeers: [RefusedPeer] { status.isPrivate ? status.live?.refusedPeers ?? [] : [] }
 
   var system: AutobaseStatus.View? { base.views.last }
 
@@ -163,6 +172,8 @@ struct NodeReport {
     object["addresses"] = status.live.map { .array($0.addresses.map { .string($0) }) } ?? .null
     object["candidates"] = .array(
       status.candidates.map { ["key": .string(options.text($0.key)), "name": text(nodes.name, $0.key)] })
+    object["notAdmitted"] = .array(
+      refusedPeers.map { ["serverKey": .string(options.text($0.server)), "address": .string($0.address)] })
     object["reachable"] = status.live?.reach?.json ?? .null
     object["turnedAway"] = status.live.map { .integer(Int64($0.turnedAwayCount)) } ?? .null
     object["synced"] = .bool(isSynced)
@@ -205,6 +216,7 @@ struct NodeReport {
     object["signedLength"] = log?.signedSystemLength.map { .integer(Int64($0)) } ?? .null
     object["lastSeen"] = activity[key].lastSeen.map { .integer(Int64($0)) } ?? .null
     object["name"] = text(nodes.name, key)
+    object["serverKey"] = (nodes.server(key) ?? serverKeys.named(for: key)).map { .string(options.text($0)) } ?? .null
     object["release"] = text(nodes.release, key)
     switch nodes.presence(key) {
     case .up: object["up"] = true

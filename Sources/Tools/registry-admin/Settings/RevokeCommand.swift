@@ -13,6 +13,9 @@ struct RevokeCommand: AuditedCommand {
   @Argument(help: "The holder's name, as `registry-admin grants` lists it.")
   var name: String
 
+  @Flag(name: .customLong("force"), help: "Revoke even if a JavaScript member may get in by one of these grants.")
+  var isForced = false
+
   @OptionGroup var change: SettingChange
 
   var location: StoreLocation { change.location }
@@ -26,9 +29,14 @@ struct RevokeCommand: AuditedCommand {
   func perform() throws {
     try change.catchUp(isRequired: false)
     var (grants, wasGranted, otherNames) = ([ClusterGrant](), false, [String]())
+    let live = LiveStatus.ask(directory: try location.resolve().path).status
     // An unknown name is revoked, too, since its grant may still be on the way from another node.
     try change.append { node in
       let holder = try node.settings().holder(name)
+      if !isForced {
+        try MemberAdmission(node: node, nodes: KnownNodes(node, live), options: change.options)
+          .requireNoMember(among: holder.grants.filter { !$0.isOfToken }.map(\.credential))
+      }
       let keys = Set(holder.grants.map(\.credential))
       otherNames = try node.settings().holders()
         .filter { $0 != holder && $0.grants.contains { keys.contains($0.credential) } }.map(\.holderName)

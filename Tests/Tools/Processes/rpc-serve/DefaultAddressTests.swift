@@ -55,13 +55,17 @@ import Testing
     let result = try run(
       """
       \(withDHT ? "dht-node run 2>dht.log & await grep ^listening dht.log; export HYPERTOOLS_DHT=127.0.0.1" : "")
-      window one
+      window one; first=$!
       for store in two three; do window $store --bootstrap $(key one baseKey); done
       for store in two three; do
-        registry-admin add-writer --storage one $(key $store localKey) >/dev/null
+        await grep 'to be admitted by' $store.log
+        key $store viewLength
+        stop $first
+        registry-admin admin-add-writer --storage one $(key $store localKey) >one.log 2>&1 & first=$!
         await grep 'have become' $store.log && echo $store
       done
+      key three private
       """)
-    #expect(result.lines == ["two", "three"], "\(result.messages)")
+    #expect(result.lines == ["0", "two", "0", "three", "true"], "\(result.messages)")
   }
 }

@@ -49,6 +49,9 @@ package struct PermissionTable: Sendable {
   /// Whether the grant of a token has expired or is suspended, in words for its holder; nil if neither.
   package func lapse(ofToken token: String) -> String? { lapses[Self.keyed(RightsLine.Holder(token: token))] }
 
+  /// Whether a key has a grant that has expired or is suspended.
+  package func hasLapsed(_ key: Fixed32) -> Bool { lapses[.key(key)] != nil }
+
   /// The text with which to refuse a caller: `usual`, unless its grant has expired or is suspended.
   package func refusal(of key: Fixed32, usual: String) -> String {
     lapses[.key(key)].map { "Not authorized: \($0)" } ?? usual

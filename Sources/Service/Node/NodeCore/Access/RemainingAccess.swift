@@ -37,7 +37,7 @@ package struct RemainingAccess {
 
   package private(set) var ways: [Way] = []
   private let node: RegistryNode
-  /// The keys of the member's server and tools; empty if it has sent no heartbeat.
+  /// The keys of the member's server and tools; empty if they are not known.
   private let keys: [Fixed32]
   private let now: UInt64
 
@@ -46,7 +46,8 @@ package struct RemainingAccess {
   ///   - readsLog: whether to read the member's whole log, to tell its grants from the others.
   package init(of member: Fixed32, at node: RegistryNode, _ live: LiveStatus?, readsLog: Bool) {
     (self.node, now) = (node, node.store.context.clock())
-    keys = (try? node.card(of: member))?.callerKeys ?? []
+    let server = (try? node.serverKeys()).flatMap { $0.named(for: member) ?? $0.guess(for: member) }
+    keys = (try? node.card(of: member))?.callerKeys ?? [server].compactMap(\.self)
     let isPrivate = (try? node.privacy().isPrivate) != false
     let isRestricted = isPrivate || (try? node.settings().isRestricted()) != false
     if isRestricted {

@@ -54,6 +54,9 @@ public final class CardExchange {
   /// Called when a card arrives whose statement is new to this node.
   package var onStatement: () -> Void = {}
   package var onUses: (LastUses, CardPeer) -> Void = { _, _ in }
+  /// What this node tells its peers about members that write no cards.
+  package var serverKeys = ServerKeys() { didSet { if serverKeys != oldValue { renewSoon() } } }
+  package var onServerKeys: (ServerKeys, CardPeer) -> Void = { _, _ in }
   package var clones: CloneCheck?
   package var restores: RestoreCheck?
   package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }

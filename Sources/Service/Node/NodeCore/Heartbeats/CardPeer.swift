@@ -185,6 +185,7 @@ public final class CardPeer {
       let isFirst = Swift.exchange(&clock, with: (try? reader.uint()).map { (min($0, 1 << 50), now) }) == nil
       if isFirst { exchange.onClock() }
     case .uses: (try? LastUses(decoding: Array(payload))).map { exchange.onUses($0, self) }
+    case .serverKeys: (try? ServerKeys(decoding: Array(payload))).map { exchange.onServerKeys($0, self) }
     case .restoreMark: restoreMark = restoreMark ?? (try? RestoreMark(decoding: Array(payload)))
     case .voteRequest:
       var reader = Reader(payload.span.bytes)
@@ -270,6 +271,8 @@ public final class CardPeer {
       known[writer] = entry.card.sealed.sequence
     }
     for type in [CardMessage.remembered, .fresh] { batches[type].map { send($0, as: type) } }
+    // The keys go with every round, since a peer takes them only once it knows the sender and their owners as members.
+    if !exchange.serverKeys.isEmpty { send(.serverKeys) { $0.value(exchange.serverKeys) } }
   }
 
   private var takesCards: Bool { isOpen && !isClosed && standing != .stranger && carries(.fresh) }
@@ -313,4 +316,6 @@ package enum CardMessage: UInt64 {
   case heldBack = 13
   /// Somebody waits for a signature. The payload is the number of nodes that may still pass the request on.
   case voteRequest = 14
+  /// The `ServerKeys` that operators have named for the present members.
+  case serverKeys = 15
 }

@@ -72,16 +72,19 @@ package struct MemberCheck {
     }
   }
 
-  /// Refuses to make the database private if that may lock out indexers without which nothing is signed, not even the
-  /// grant that would let them in again. A private node knows a member by its heartbeats, and other programs send none.
+  /// Refuses to make the database private if that may lock out indexers without which nothing is signed. A private node
+  /// knows a member by its heartbeats, or by its entry in the ``ServerKeys``.
   ///
   /// - Parameter peers: the connected nodes that send no heartbeats. Nothing shows which member each peer is.
   package func requireMajorityWhenPrivate(_ peers: [LiveStatus.PlainPeer]) throws {
     guard !isForced, try !node.privacy().isPrivate else { return }
+    let keys = try node.serverKeys()
+    let named = try node.base.writers().compactMap(keys.named(for:))
+    let peers = peers.filter { !named.contains($0.server) }
     // A stranger is a peer that a private node would not let in.
     let strangers = peers.filter { !$0.isKnown }.map(\.server)
     for indexers in [node.base.activeIndexers, node.base.info.indexers.map(\.key)] {
-      let unknown = try indexers.filter { try $0 != node.localKey && known($0)?.server == nil }
+      let unknown = try indexers.filter { try $0 != node.localKey && known($0)?.server ?? keys.named(for: $0) == nil }
       let quorum = Quorum(.after, indexers) { !unknown.contains($0) && !isSilent($0) }
       guard let firstUnknown = unknown.first else { continue }
 

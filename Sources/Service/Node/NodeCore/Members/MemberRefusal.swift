@@ -108,14 +108,15 @@ package struct MemberRefusal: Error {
     case .keepsVote(let lost): ["`registry-admin remove-writer \(text(lost))` removes the lost member"]
     case .lockedOut(_, let strangers):
       [
-        "first admit each of these indexers by its server key: `registry-admin grant NAME --right read --key KEY`",
+        "first admit each of these indexers by the server key that it prints: "
+          + "`registry-admin add-writer LOCAL-KEY --server-key SERVER-KEY`",
         strangers.isEmpty
-          ? "then run this command at a running node to which these indexers are connected"
+          ? nil
           : "these connected peers send no heartbeats and have no permission: "
             + "\(strangers.map(text).joined(separator: ", "))",
         "\(force) makes the database private anyway; "
           + "`registry-admin privacy public` makes it public again, even without a majority",
-      ]
+      ].compactMap(\.self)
     case .notAWriter: ["`registry-admin status` lists the writers"]
     case .alreadyLeaving: ["`registry-admin status` shows what the removal is waiting for"]
     case .votePending:

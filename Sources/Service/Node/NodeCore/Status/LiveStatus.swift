@@ -149,6 +149,8 @@ public struct LiveStatus: Sendable {
   /// Whether the store began empty, and still lacks replicas that fit and that a connected member has.
   package var awaitsReplicas = false
   package var plainPeers: [PlainPeer] = []
+  /// The peers that were turned away lately, and have not been admitted since.
+  package var refusedPeers: [RefusedPeer] = []
   /// The logs of writers that no connected peer can continue, with their lengths.
   package var exhaustedLogs: [Fixed32: UInt64] = [:]
   package var scrub: ScrubReport?

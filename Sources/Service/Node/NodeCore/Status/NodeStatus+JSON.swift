@@ -110,6 +110,7 @@ extension LiveStatus {
     }
     (lastReplicas, exhaustedLogs) = (table("lastReplicas", \.string), table("exhaustedLogs", \.unsigned) ?? [:])
     plainPeers = (table("plainPeers", \.bool) ?? [:]).map { PlainPeer(server: $0, isKnown: $1) }
+    refusedPeers = list("refusedPeers") { RefusedPeer($0) } ?? []
     awaitsReplicas = json["awaitsReplicas"]?.bool == true
   }
 
@@ -121,6 +122,7 @@ extension LiveStatus {
     object["lastReplicas"] = lastReplicas.map { table($0.map { ($0, .string($1)) }) }
     object["exhaustedLogs"] = table(exhaustedLogs.map { ($0, .integer(Int64(clamping: $1))) })
     object["plainPeers"] = table(plainPeers.map { ($0.server, .bool($0.isKnown)) })
+    object["refusedPeers"] = .array(refusedPeers.map(\.json))
     object["awaitsReplicas"] = .bool(awaitsReplicas)
     object["secretFile"] = secretFile.map { .string($0) }
     object["secretWaits"] = .array(secretWaits.map { $0.json { KeyIdentifier.encode($0) } })

@@ -295,6 +295,9 @@ package final class NodeHost: @unchecked Sendable {
         [unowned self, unowned connection] in
         hasPeers ? self.cards(with: peer, on: connection, isStranger: true) : nil
       }
+      handler.onRefusal = { [unowned self] in
+        driver.refusedPeers.note(peer.publicKey, at: "\(peer.address)", now: TransportLoop.now)
+      }
       return [handler, passHolder]
     }
     guard hasPeers else { return [passHolder] }

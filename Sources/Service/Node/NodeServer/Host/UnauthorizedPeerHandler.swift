@@ -14,6 +14,8 @@ final class UnauthorizedPeerHandler: ConnectionPart {
   private var cards: CardPart?
   private var wantsLogs = false
   private let deadline: UInt64
+  /// Called once, if the peer is disconnected because it asked for logs.
+  var onRefusal: (() -> Void)?
 
   /// - Parameter openCards: opens the heartbeat channel.
   init(on connection: Connection, cardKey: PairKey, openCards: @escaping () -> CardPart?) {
@@ -35,7 +37,11 @@ final class UnauthorizedPeerHandler: ConnectionPart {
   private var isWaiting: Bool { cards?.isOpen == true }
 
   /// Disconnects a peer that asked for logs, but only after the calls in the same read have been refused.
-  func readCompleted(on connection: Connection) { if wantsLogs, !isWaiting { connection.closeSoon() } }
+  func readCompleted(on connection: Connection) {
+    guard wantsLogs, !isWaiting else { return }
+    onRefusal.take()?()
+    connection.closeSoon()
+  }
 
   var nextDeadline: UInt64? { isWaiting ? nil : deadline }
   func expire(at now: UInt64, on connection: Connection) { connection.close() }

@@ -7,7 +7,7 @@ import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
 /// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay``, the ``InitialFetch``, the
-/// ``RemovalWatch`` and the ``ConflictWatcher``.
+/// ``RemovalWatch``, the ``AdmissionWatch`` and the ``ConflictWatcher``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node looks up its own addresses, and for what an interrupted backup has left. Both seldom change.
@@ -22,6 +22,7 @@ final class MaintenanceTimer: @unchecked Sendable {
   private var slowTime: UInt64 = 0
   private var backups = BackupRelay()
   private var removals: RemovalWatch
+  private var admission = AdmissionWatch()
 
   /// - Parameter review: closes the connections of another server that have lost their permissions.
   init(
@@ -54,6 +55,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     host.jobs?.tick(at: now)
     backups.tick(host)
     removals.tick(host)
+    admission.tick(host, at: now)
     host.followInitialFetch(at: now)
     if now >= slowTime {
       (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)

@@ -37,6 +37,7 @@ package final class ConnectionGate {
   package init(_ driver: NodeDriver, _ rights: Rights, ownKeys: Set<Fixed32>) throws {
     (self.driver, self.rights, self.ownKeys, privacy) = (driver, rights, ownKeys, try driver.node.privacy())
     remembered = driver.node.identity
+    driver.cards.onServerKeys = { [weak self] in self?.hear($0, from: $1.remotePublicKey) }
     driver.cards.wasRemoved = { [weak self] in self?.roster.removed.contains($0) == true }
     update()
   }
@@ -63,9 +64,33 @@ package final class ConnectionGate {
   }
 
   private func knows(_ key: Fixed32, _ rights: RegistryRights) -> Bool {
-    ownKeys.contains(key) || roster.has(key) || rights.names(key)
+    ownKeys.contains(key) || roster.has(key) || rights.names(key) || outlastsGrant(key)
       || (vouched.contains(key) || driver.node.base.isRecovering && remembered.members.contains(key))
         && !roster.removed.contains(key)
+  }
+
+  /// Whether a key stays admitted although its grant has expired. A member without cards may get in by that grant alone,
+  /// and its vote may be needed to sign a new grant.
+  private func outlastsGrant(_ key: Fixed32) -> Bool { roster.guesses(key) && rights.last.hasLapsed(key) }
+
+  /// Stores the server keys that a member has sent. If the store fails, the member's next round of cards brings them again.
+  private func hear(_ keys: ServerKeys, from sender: Fixed32?) {
+    guard roster.cards.contains(where: { $0.server == sender }), !driver.node.store.isWrittenByOthers else { return }
+    try? driver.node.changeServerKeys { $0.merge(keys.named(among: roster.cardless)) }
+  }
+
+  /// Stores from which peer the log of each member without cards comes. If the store fails, the next review tries again.
+  private func guessServerKeys() {
+    guard isClosed, !roster.cardless.isEmpty, let peers = driver.peers, !driver.node.store.isWrittenByOthers else {
+      return
+    }
+    try? driver.node.changeServerKeys { keys in
+      for writer in roster.cardless {
+        let present = keys.guess(for: writer)
+        let isRelied = present.map(outlastsGrant) == true
+        keys.setGuess(peers.plainHolders(of: writer).guess(after: present, isRelied: isRelied), for: writer)
+      }
+    }
   }
 
   /// Decides about a new connection.
@@ -82,6 +107,7 @@ package final class ConnectionGate {
 
   /// Rereads the store, the cards and the permissions, and closes the connections whose admission has changed.
   package func review() {
+    guessServerKeys()
     update()
     watches.removeAll { $0.pass == nil }
     let rights = rights.current.rights
@@ -108,6 +134,7 @@ package final class ConnectionGate {
   private func update() {
     let node = driver.node
     try? roster.update(driver)
+    driver.cards.serverKeys = roster.serverKeys.named(among: roster.cardless)
     privacy = max(privacy, roster.privacy, (try? node.privacy()) ?? privacy)
     let rejections = Rejections(at: driver, roster, vouched: vouched)
     privacy = rejections.closing(privacy)
@@ -117,8 +144,8 @@ package final class ConnectionGate {
     if node.isMistakenForFounder { privacy = privacy.turned(private: true) }
     if remembered.privacy == nil { remembered = node.identity }
     // The list of members is whole only in a node that has its log, and has read the cards.
-    let isPartial = node.base.isRecovering || roster.cards.isEmpty && roster.removed.isEmpty
-    let members = isPartial ? remembered.members : roster.cards.map(\.server)
+    let isPartial = node.base.isRecovering || roster.servers.isEmpty && roster.removed.isEmpty
+    let members = isPartial ? remembered.members : roster.servers
     if remembered.privacy != nil || !roster.cards.isEmpty,
       (privacy, members) != (remembered.privacy, remembered.members),
       (try? node.saveIdentity(privacy, members: members)) != nil

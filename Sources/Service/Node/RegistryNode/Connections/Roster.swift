@@ -1,9 +1,12 @@
 import Autobase
 package import ByteCoding
 
-/// The other members of a registry as their cards describe them.
+/// The other members of a registry as their cards describe them, or the ``ServerKeys`` for those without cards.
 package struct Roster: Sendable {
   package private(set) var cards: [NodeCard] = []
+  /// The members that have sent no card.
+  private(set) var cardless: [Fixed32] = []
+  private(set) var serverKeys = ServerKeys()
   /// The server keys of removed members.
   package private(set) var removed: Set<Fixed32> = []
 
@@ -22,16 +25,25 @@ package struct Roster: Sendable {
       do {
         let members = try node.members()
         return (Set(indexers + members.filter { !$0.member.isRemoved }.map(\.key)), members.map(\.key))
-      } catch RegistryNodeError.membersUnknown { return (Set(indexers + cards.map(\.writer)), [Fixed32]()) }
+      } catch RegistryNodeError.membersUnknown { return (Set(indexers + cards.map(\.writer) + cardless), [Fixed32]()) }
     }
-    cards = present.subtracting([node.localKey].compactMap(\.self)).sorted().compactMap(card)
+    let others = present.subtracting([node.localKey].compactMap(\.self)).sorted()
+    cards = others.compactMap(card)
+    cardless = others.filter { writer in !cards.contains { $0.writer == writer } }
+    serverKeys = try node.serverKeys()
     if !former.isEmpty {
-      removed = Set(former.filter { !present.contains($0) }.compactMap { card($0)?.server })
+      removed = Set(
+        former.filter { !present.contains($0) }.compactMap { card($0)?.server ?? serverKeys.named(for: $0) })
     }
   }
 
   /// Whether a key belongs to a member's server, or to the tools on a member's store.
-  package func has(_ key: Fixed32) -> Bool { cards.contains { $0.server == key || $0.contact?.tools == key } }
+  package func has(_ key: Fixed32) -> Bool { servers.contains(key) || cards.contains { $0.contact?.tools == key } }
+
+  var servers: [Fixed32] { cards.map(\.server) + cardless.compactMap(serverKeys.named(for:)) }
+
+  /// Whether a key seems to be the server key of a member for which nobody has named one.
+  func guesses(_ key: Fixed32) -> Bool { cardless.contains { serverKeys.guess(for: $0) == key } }
 
   package var privacy: Privacy { cards.compactMap(\.contact?.privacy).max() ?? Privacy() }
 }

@@ -32,6 +32,7 @@ extension NodeDriver {
     live.turnedAwayCount = turnedAwayCount
     live.awaitsReplicas = awaitsReplicas
     live.plainPeers = (self.peers?.plainPeers ?? []).map { LiveStatus.PlainPeer(server: $0, isKnown: isKnownPeer($0)) }
+    live.refusedPeers = refusedPeers.recent(at: now).filter { !isKnownPeer($0.server) }
     // The node's own card is renewed only while it has peers.
     if let index = live.nodes?.firstIndex(where: { $0.key == node.localKey }) {
       live.nodes?[index].voteObstacle = voteObstacle(at: now)

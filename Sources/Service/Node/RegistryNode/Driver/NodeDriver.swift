@@ -83,6 +83,8 @@ public final class NodeDriver {
   package var awaitsReplicas = false
   /// Whether a private node would let in the peer with this key.
   var isKnownPeer: (Fixed32) -> Bool = { _ in false }
+  /// The peers that the owner of the sockets has turned away.
+  package var refusedPeers = RefusedPeers()
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called for events that have no ``NodeEvent``, with a text for the operator and a word for programs.

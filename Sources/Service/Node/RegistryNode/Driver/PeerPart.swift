@@ -169,15 +169,9 @@ final class PeerPart {
     return absentCount > 0 && indexers.count - absentCount <= indexers.count / 2
   }
 
-  /// Whether a peer that sends no cards has a writer's log. Readers open the log, too, but get their blocks from this
-  /// node.
+  /// Whether a peer that sends no cards is a source of a writer's log.
   private func hasPlainSource(of writer: Fixed32) -> Bool {
-    guard let core = replicator.core(discoveryKey(of: writer)), case let status = core.status else { return false }
-    let sources = status.peers.filter { $0.isOpen && $0.length >= max(1, status.length) && $0.blocksUploaded == 0 }
-    return replicator.streams.contains { stream in
-      sources.contains { $0.number == stream.peer(of: core)?.number }
-        && !cards.exchange.peers.contains { $0.remotePublicKey == stream.remotePublicKey }
-    }
+    plainHolders(of: writer).contains(where: \.isSource)
   }
 
   /// Forgets the announcements, which the base has processed.
@@ -362,6 +356,19 @@ final class PeerPart {
       .compactMap { replicator.core(discoveryKey(of: $0.key)) }
     let streams = replicator.streams.filter { stream in cores.contains { stream.peer(of: $0)?.isOpen == true } }
     return Set(streams.compactMap(\.remotePublicKey)).filter { !cards.exchange.isOpen(with: $0) }.sorted(by: <)
+  }
+
+  /// The peers that send no cards, and replicate the log of a writer.
+  func plainHolders(of writer: Fixed32) -> [LogHolder] {
+    guard let core = replicator.core(discoveryKey(of: writer)), case let status = core.status else { return [] }
+    return replicator.streams.compactMap { stream in
+      guard let server = stream.remotePublicKey, !cards.exchange.isOpen(with: server),
+        let peer = status.peers.first(where: { $0.isOpen && $0.number == stream.peer(of: core)?.number })
+      else { return nil }
+      return LogHolder(
+        server: server, hasAll: peer.length >= max(1, status.length), sentCount: peer.blocksDownloaded,
+        fetchedCount: peer.blocksUploaded)
+    }
   }
 
   /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
