@@ -119,7 +119,8 @@ function watchAdmission (local, server, advise) {
 }
 
 /** @type {(peer: string, local: string, server: string) => string} */
-const adviseMember = (peer, local, server) => `member: warning: ${peer} does not admit this node: its database is private
+const adviseMember = (peer, local, server) =>
+  `member: warning: ${peer} does not admit this node: its database is private
 member: hint: at a hypertools member, run \`registry-admin add-writer ${local} --server-key ${server}\``
 
 /**
