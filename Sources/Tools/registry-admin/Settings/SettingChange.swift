@@ -142,7 +142,7 @@ struct SettingChange: ParsableArguments {
           (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
         }
         Messages.warning(
-          "stop these nodes, which still accept outdated grants because the "
+          "stop these nodes, which may accept outdated grants because the "
             + "private cluster no longer sends them changes: "
             + list.sorted().joined(separator: ", "))
       }
