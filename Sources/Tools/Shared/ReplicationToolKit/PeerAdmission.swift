@@ -13,8 +13,8 @@ package final class PeerAdmission: @unchecked Sendable {
   private let gate: StoreGate?
   private var reviewTime: UInt64 = 0
 
-  /// Commits come in bursts, and a review reads the members and the grants.
-  private static let reviewMilliseconds: UInt64 = 100
+  /// Commits come in bursts, and a review opens the database.
+  private static let reviewMilliseconds: UInt64 = 500
 
   /// - Parameter named: the peers that the user has told the tool to connect to. They may read, as a node's `--peer` may.
   package init(allowed: [Fixed32] = [], named: [Fixed32] = [], to store: Corestore, in directory: String) {

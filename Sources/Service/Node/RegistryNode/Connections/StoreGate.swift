@@ -9,38 +9,30 @@ import RegistryCalls
 package final class StoreGate {
   private let store: Corestore
   private let directory: String
-  /// The node, on a read-only connection of its own: opening it on the tool's connection would apply log entries.
-  private var node: RegistryNode?
-  private var roster = Roster()
-  private var grants = GrantFollower()
-  private let rights = Rights()
+  /// A read-only connection of its own: opening the node on the tool's connection would apply log entries.
+  private var reader: Corestore?
 
   package init(_ store: Corestore, directory: String) { (self.store, self.directory) = (store, directory) }
 
   /// The keys among `keys` that may not be served, by the present state of the store. That is all of them while the
-  /// store holds a database that cannot be read.
-  package func strangers(among keys: [Fixed32]) -> [Fixed32] {
-    (try? readStrangers(among: keys)) ?? (node == nil && (try? RegistryNode.hasRegistry(store)) != true ? [] : keys)
-  }
+  /// store cannot be read.
+  package func strangers(among keys: [Fixed32]) -> [Fixed32] { (try? readStrangers(among: keys)) ?? keys }
 
   private func readStrangers(among keys: [Fixed32]) throws -> [Fixed32] {
-    guard !keys.isEmpty, try node != nil || RegistryNode.hasRegistry(store) else { return [] }
-    let node = try node ?? open()
-    return try node.base.reading {
+    guard !keys.isEmpty, try RegistryNode.hasRegistry(store) else { return [] }
+    let reader = try reader ?? Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true))
+    self.reader = reader
+    return try reader.read {
+      // A read-only node keeps the state that it was opened with.
+      let node = try RegistryNode(reader)
       guard try node.privacy().isPrivate || node.identity.privacy?.isPrivate != false else { return [] }
+      var (roster, grants) = (Roster(), GrantFollower())
       try roster.update(node) { try? node.card(of: $0) }
-      // While blocks of the view are missing, the last known grants apply, as at the node.
-      try? grants.update(rights, from: node)
-      rights.setExcluded(try node.isExcluded())
+      let rights = Rights()
+      // While blocks of the view are missing, members must still be able to fetch from this store.
+      if (try? node.isExcluded()) == false { try? grants.update(rights, from: node) }
       let own = [node.serverKeyPair?.publicKey, try? store.keyPair(named: "replicate").publicKey]
       return keys.filter { !own.contains($0) && !roster.has($0) && !rights.last.rights.names($0) }
     }
-  }
-
-  private func open() throws -> RegistryNode {
-    let node = try RegistryNode(Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true)))
-    node.base.isPassive = true
-    self.node = node
-    return node
   }
 }
