@@ -93,12 +93,13 @@ package final class HeartbeatService {
     if writer == node.localKey {
       (standing.settings, standing.makesBackups) = (exchange.settingStamps, exchange.makesBackups)
       standing.isPrivate = exchange.contact.privacy.isPrivate
+      // Until a peer connects, the stored card may be that of an earlier release.
+      standing.software = software
     }
     if writer == node.localKey, entry == nil {
       // A node writes its first card when a peer connects, so fill in what the card would say.
       standing.name = name.description
       standing.server = node.serverKeyPair?.publicKey
-      standing.software = software
       standing.operations = RegistryOperation.ids
     }
     guard standing.presence != .up, let local = node.localKey else { return standing }
