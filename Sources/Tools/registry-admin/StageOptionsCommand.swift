@@ -36,7 +36,7 @@ struct StageOptionsCommand: ParsableCommand {
         joins: words.contains { $0.hasPrefix("--join") || $0 == "--no-create" },
         starts: !words.contains("--check") && !words.contains("--version"))
     }
-    if stage == "init", let option = try RunCommand.parse(words).optionForStrangers {
+    if stage == "init", let option = RunCommand.optionForStrangers(among: words) {
       taken.append("--option-for-strangers=\(option)")
     }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))

@@ -203,13 +203,12 @@ struct RPCServe: ToolCommand {
     let path = keyFile == nil ? try location.resolve().path : nil
     let host = try path.map { path in
       let store = try location.openNode()
-      try refusePrivateCreation(in: store)
       configuration.driver.sharedLogs = try node.sharedLogs(in: store)
       return try NodeHost(store, directory: path, configuration, reporter)
     }
     if try host?.node.privacy().isPrivate == true {
       for option in try optionsForStrangers() {
-        reporter.problem("\(option) lets no stranger in, because the database is private")
+        reporter.warning("\(option) lets no stranger in, because the database is private", event: "private")
       }
     }
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
@@ -279,13 +278,6 @@ struct RPCServe: ToolCommand {
   /// The given options that a private database overrules.
   private func optionsForStrangers() throws -> [String] {
     [("--open-write", node.openWrite), ("--http-read anyone", try http.opensReading())].filter(\.1).map(\.0)
-  }
-
-  /// A node creates a private registry in a store that has only logs or drives.
-  private func refusePrivateCreation(in store: Corestore) throws {
-    guard let option = try optionsForStrangers().first, try RegistryNode.wouldCreate(in: store) else { return }
-    throw ToolError.privateCreation(
-      with: option, remedy: "first run \(here: "registry-admin init --public"), which creates a public database")
   }
 
   private func handlers(_ reporter: Reporter) throws -> [ExactText: any CommandHandler] {

@@ -14,14 +14,3 @@ extension TransportError: ToolErrorConvertible {
       ])
   }
 }
-
-extension ToolError {
-  /// The refusal to create a private database for a node whose options expect strangers, who would all be turned away.
-  ///
-  /// - Parameter remedy: how to get a public database with the command in question.
-  package static func privateCreation(with option: String, remedy: String) -> ToolError {
-    ToolError(
-      .usage, "\(option) cannot be used to create a private database, which admits no strangers",
-      hints: [remedy, "or leave out \(option), and give each caller a permission with `registry-admin grant`"])
-  }
-}

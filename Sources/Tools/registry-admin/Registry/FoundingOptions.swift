@@ -54,7 +54,12 @@ struct FoundingOptions: ParsableArguments {
   /// - Parameter option: the node's first option that is meant for strangers, if any.
   func checkCreation(forNodeWith option: String?) throws(ToolError) {
     guard let option, !isPublic else { return }
-    throw .privateCreation(with: option, remedy: "add --public to create a database that everybody can read")
+    throw ToolError(
+      .usage, "\(option) cannot be used to create a private database, which admits no strangers",
+      hints: [
+        "add --public to create a database that everybody can read",
+        "or leave out \(option), and give each caller a permission with `registry-admin grant`",
+      ])
   }
 
   var isInvited: Bool { join != nil || joinFile != nil }

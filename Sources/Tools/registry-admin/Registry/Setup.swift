@@ -55,7 +55,7 @@ struct Setup {
     if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
     let found = try database(of: cluster, for: store)
     bootstrap = found?.registry ?? bootstrap
-    if bootstrap == nil, try RegistryNode.wouldCreate(in: store) {
+    if isNew, bootstrap == nil, try !store.hasEarlierPrimaryKey() {
       try founding.checkCreation(forNodeWith: optionForStrangers)
     }
     // A new database has no second history of any log.

@@ -139,7 +139,8 @@ struct RunCommand: ParsableCommand {
 
   func setUp(for purpose: Setup.Purpose, in attempt: StartAttempt? = nil) throws {
     let setup = Setup(
-      location: location, options: options, founding: founding, listen: listen, optionForStrangers: optionForStrangers,
+      location: location, options: options, founding: founding, listen: listen,
+      optionForStrangers: Self.optionForStrangers(among: serverOptions),
       purpose: purpose, attempt: attempt)
     try setup.perform()
   }
@@ -171,10 +172,10 @@ struct RunCommand: ParsableCommand {
     return given["--listen"].options.compactMap { $0.value.flatMap(ListenAddress.init(argument:)) }
   }
 
-  /// The first of the server's options that is meant for callers without a permission.
-  var optionForStrangers: String? {
+  /// The first of a node's options that is meant for callers without a permission.
+  static func optionForStrangers(among words: [String]) -> String? {
     // The server has checked these options, and the settings.
-    let given = try? OptionList(words: serverOptions).addingSettings(of: nil) { try Settings().value($0) }
+    let given = try? OptionList(words: words).addingSettings(of: nil) { try Settings().value($0) }
     return given?.options.first(where: \.isForStrangers)?.description
   }
 

@@ -49,11 +49,6 @@ extension RegistryNode {
     try baseKey(in: store) != nil || store.hasEarlierPrimaryKey() && ClusterIdentity.of(store) != nil
   }
 
-  /// Whether a node that joins no database would create one. A store that has kept only its secrets waits for its peers instead.
-  package static func wouldCreate(in store: Corestore) throws -> Bool {
-    try baseKey(in: store) == nil && !store.hasEarlierPrimaryKey()
-  }
-
   package var identity: ClusterIdentity {
     if let noted = ClusterIdentity.of(store), noted.registry == base.key { return noted }
     let isLost = base.isRecovering && base.info.members == 0 && store.secrets is SecretDirectory

@@ -17,6 +17,7 @@
  * @property {number} viewLength
  * @property {number} signedLength
  * @property {Record<string, number>} records
+ * @property {boolean} private
  * @property {string} [caller] Who has the token.
  * @property {Wait[]} waiting
  * @property {Wait[]} problems
