@@ -92,7 +92,10 @@ final class FolderSource: MirrorSource {
     }
     defer { if let identity { openFolders.remove(identity) } }
     guard let names = try root.names(in: folder, followsLink: followsLinks) else { return _ = vanished.insert(folder) }
-    for name in names where !Self.isLeftOut(name) { try add(folder.appending(name), name) }
+    for name in names where !Self.isLeftOut(name) {
+      let path = folder.appending(name)
+      if let subfolder = try add(path, name) { try scan(path, subfolder) }
+    }
   }
 
   /// Reading the database of an open store would also drop the locks on it.
@@ -141,21 +144,21 @@ final class FolderSource: MirrorSource {
     }
   }
 
-  private func add(_ path: DrivePath, _ name: [UInt8]) throws {
+  /// Notes a file or a link. Returns the identity of a folder that the caller has to scan: this function's large frame
+  /// would overflow the stack if each level of a deep folder had one.
+  @inline(never)
+  private func add(_ path: DrivePath, _ name: [UInt8]) throws -> FileIdentity? {
     // What cannot be read or named is in nobody's way when it is excluded. The shell completes a link to a folder as
     // it does the folder.
     let found = Result { try root.status(path.relative) }
-    guard !exclusions.excludes(path, isFolder: (try? found.get())?.isRegular != true) else { return }
+    guard !exclusions.excludes(path, isFolder: (try? found.get())?.isRegular != true) else { return nil }
     try check(path, name)
-    guard var status = try found.get() else { return _ = vanished.insert(path) }
+    guard var status = try found.get() else { return noteVanished(path) }
     if followsLinks, status.isLink { status = try follow(root.place(path)) }
-    if status.isFolder {
-      if try leftOut?.leavesOut(folder: path) != true { try scan(path, FileIdentity(status)) }
-      return
-    }
-    guard status.isLink || status.isRegular, try leftOut?.verdict(on: path) ?? .publish == .publish else { return }
+    if status.isFolder { return try leftOut?.leavesOut(folder: path) == true ? nil : FileIdentity(status) }
+    guard status.isLink || status.isRegular, try leftOut?.verdict(on: path) ?? .publish == .publish else { return nil }
     if status.isLink {
-      guard let link = try root.link(path.relative) else { return _ = vanished.insert(path) }
+      guard let link = try root.link(path.relative) else { return noteVanished(path) }
       files[path] = SourceFile(path: path, link: DriveLinks.portable(link, at: path, in: fullPath), byteCount: nil) {
         { nil }
       }
@@ -174,6 +177,12 @@ final class FolderSource: MirrorSource {
         }
       }
     }
+    return nil
+  }
+
+  private func noteVanished(_ path: DrivePath) -> FileIdentity? {
+    vanished.insert(path)
+    return nil
   }
 
   /// A file as the place of its blocks, for a drive that gets no copy.
