@@ -155,7 +155,7 @@ package final class NodeServer: @unchecked Sendable {
         to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
         onMiss: { [reporter, directory = host?.directory ?? ""] in
           let absence = QuotedCommand.aimingAll(in: NodeStage.calls.absence(in: directory), at: .here)
-          reporter.refused("calls are refused, because they need \(absence)")
+          reporter.refused("calls are refused, because they need \(absence)", .call)
         })
     }
     let router = CallRouter(host, extra, relay, isOfStore: isOfStore, on: loop)

@@ -25,7 +25,7 @@ package final class Reporter: Sendable {
   private let write: @Sendable (Message) -> Void
   /// Whether each peer was connected when its state was last reported.
   private let state = Mutex<[PeerAddress: Bool]>([:])
-  private let lastRefusal = Mutex<ContinuousClock.Instant?>(nil)
+  private let lastRefusals = Mutex<[Refused: ContinuousClock.Instant]>([:])
   private let names = Mutex(NamesByKey())
 
   /// - Parameter write: called on any thread.
@@ -204,12 +204,15 @@ package final class Reporter: Sendable {
     }
   }
 
-  /// Reports a connection that was refused. Unless the output is verbose, does so at most once a minute.
-  func refused(_ text: String) {
+  enum Refused { case connection, call }
+
+  /// Reports a refusal. Unless the output is verbose, does so at most once a minute for each kind, so that the
+  /// connections of strangers do not hide why calls fail.
+  func refused(_ text: String, _ kind: Refused = .connection) {
     let now = ContinuousClock.now
-    let isDue = lastRefusal.withLock { last in
-      if !isVerbose, let last, now - last < .seconds(60) { return false }
-      last = now
+    let isDue = lastRefusals.withLock { times in
+      if !isVerbose, let last = times[kind], now - last < .seconds(60) { return false }
+      times[kind] = now
       return true
     }
     if isDue { notice(text, event: "refused") }
