@@ -203,6 +203,7 @@ import Transport
   @Test mutating func aNodeHasItsNameDialsItsPeersAndSaysSo() async throws {
     let lines = Lines()
     (configuration.listen, configuration.name) = ([.tcp(host: "127.0.0.1", port: 0)], "first")
+    configuration.isPublic = true
     let first = try await DatabaseNode.start(configuration)
     try await first.collection("item", of: Item.self).put(Item(id: 1, owner: "ann"), wait: .signed)
     var other = DatabaseNode.Configuration(directory: folder.path + "/other")

@@ -24,7 +24,8 @@ import Transport
     let key = KeyIdentifier.encode(before.viewKey)
     let reader = Store()
     func read(_ arguments: String...) throws -> Command.Result {
-      try reader.run("hdb-view", arguments + ["--view", key, "--peer", cluster.b.name, "--timeout", "100s"])
+      let access = ["--view", key, "--peer", cluster.b.name, "--identity", Tester.identity]
+      return try reader.run("hdb-view", arguments + access + ["--timeout", "100s"])
     }
     let found = try read("get", "-v", "from 1")
     #expect(found.status == 0, "\(found.messages)")
@@ -46,8 +47,8 @@ import Transport
     let a = try ClusterNode()
     try await a.put("one")
     let b = try ClusterNode(bootstrap: try await a.status().baseKey, peers: [a])
-    try await b.wait("the entry") { $0.viewLength > 1 }
-    #expect(try await b.get("one") != nil)
+    #expect(try a.admin("grant", "b", "--right", "read", "--key", KeyIdentifier.encode(b.serverKey)).status == 0)
+    try await b.waitForEntries(["one"])
     let refused = try rpcCall([
       "--server", b.name, "put-entry",
       "{\"name\":\"x\",\"driveKey\":\"\(String(repeating: "ab", count: 32))\",\"type\":\"t\"}",
