@@ -53,10 +53,10 @@ import Testing
 
     // The lost node comes back. It learns that it was removed, cannot write entries, and changes nothing.
     try c.start(peers: [a, b])
-    try await c.waitForMessage("I am no longer an indexer of the autobase")
+    try await c.waitForMessage("it was removed from the cluster")
     let before = try await a.status()
     await #expect(throws: (any Error).self) { try await c.put("too late") }
-    try await Cluster.expectEqualViews([a, b, c, d])
+    try await Cluster.expectEqualViews([a, b, d])
     let after = try await a.status()
     #expect(after.viewLength == before.viewLength && after.viewKey == before.viewKey)
   }

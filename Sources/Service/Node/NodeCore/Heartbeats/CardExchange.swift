@@ -364,12 +364,14 @@ public final class CardExchange {
     }
   }
 
-  /// Whether this node and at least one peer admit each other.
-  package var isAdmitted: Bool { peers.contains { $0.hasAdmitted && $0.standing == .equal } }
+  /// The server keys of the peers that admit this node, and that it admits.
+  package var admitters: [Fixed32] {
+    peers.filter { $0.hasAdmitted && $0.standing == .equal }.compactMap(\.remotePublicKey)
+  }
 
   /// Whether a member refuses to admit this node, and no other peer has admitted it.
   package var isShutOut: Bool {
-    guard case let doors = closedDoors, !doors.isEmpty, !isAdmitted else { return false }
+    guard case let doors = closedDoors, !doors.isEmpty, admitters.isEmpty else { return false }
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }
 

@@ -26,6 +26,7 @@ package final class LogGate: AppendGate {
     if isRefusedClone { return .refused }
     if base.local?.hasConflict == true { return .frozen }
     if base.isRecovering { return .recovering }
+    if (try? Exclusion.of(base)) == .removed { return .removed }
     if base.withholdsFirstNode { return .joining }
     return place.isUnconfirmed(base) ? .unconfirmed : .active
   }

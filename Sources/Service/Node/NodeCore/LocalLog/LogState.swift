@@ -10,6 +10,8 @@ package enum LogState: CaseIterable, Sendable {
   case joining
   /// There is evidence that the end of the log is lost, or the store is a restored or adopted copy.
   case recovering
+  /// A private cluster has removed the node and sends it nothing more, so no entry would ever count: see ``Exclusion``.
+  case removed
   /// The log has two histories.
   case frozen
   /// Another node has run with the same keys: see ``RefusedClone``.
@@ -39,7 +41,7 @@ package enum LogState: CaseIterable, Sendable {
     case (_, .vote), (_, .housekeeping): .wait
     case (_, .repair): .append
     case (.unconfirmed, .caller): hasWaited ? .append : .wait
-    case (.joining, .caller), (.recovering, .caller): .refuse
+    case (.joining, .caller), (.recovering, .caller), (.removed, .caller): .refuse
     }
   }
 }

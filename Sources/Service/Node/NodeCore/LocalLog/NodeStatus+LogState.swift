@@ -13,7 +13,7 @@ extension NodeStatus {
         NodeWait(
           .frozen, "an operator to replace it, because its own log has two conflicting histories: \(refusal.remedy)")
       ]
-    case .active, .unconfirmed, .joining, .recovering, .refused: return []
+    case .active, .unconfirmed, .joining, .recovering, .removed, .refused: return []
     }
   }
 }

@@ -6,7 +6,12 @@ import Registry
 extension NodeStatus {
   /// Reports the private peers that do not admit this node. They may not know yet that it is a member, so they count
   /// only while no other peer admits it.
-  func admissionWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
+  func admissionWaits(_ admission: String?, isRemoved: Bool, _ name: (Fixed32) -> String) -> [NodeWait] {
+    if isRemoved, let admission {
+      let text =
+        "to be added again after it was removed from the cluster, and refuses writes: run `\(admission)` on a member"
+      return [NodeWait(.notAdmitted, text, from: live?.closedDoors ?? [])]
+    }
     guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
     let command = admission.map { "run `\($0)` on a member, or " } ?? ""
     return [

@@ -63,7 +63,7 @@ public struct NodeStatus: Sendable {
       // The usual advice, `add-writer`, would keep the member that this node replaces.
       waits.append(NodeWait(.joining, text))
     } else {
-      waits += admissionWaits(admission, name)
+      waits += admissionWaits(admission, isRemoved: node.logState == .removed, name)
       if divergence?.isFitToVote != false { waits += membershipWaits(admission, name) }
     }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)

@@ -25,10 +25,22 @@ struct Rejections {
   /// Stores whether the cluster has turned the node away. A member that was offline turns away the members that have
   /// joined since, so a member believes only that it was removed. If the store fails, the next review tries again.
   func note() {
-    if driver.cards.isAdmitted {
-      try? driver.node.note(isTurnedAway: false)
-    } else if trusted.contains(where: { !isMember || $0.wasRemoved }) {
-      try? driver.node.note(isTurnedAway: true)
+    if isMember, trusted.contains(where: \.wasRemoved), !isAdmittedByMajority {
+      try? driver.node.note(.removed)
+    } else if !driver.cards.admitters.isEmpty {
+      try? driver.node.note(nil)
+    } else if !isMember, !trusted.isEmpty {
+      try? driver.node.note(.stranger)
     }
+  }
+
+  /// Whether the node can still get its writes signed. A member that was offline may have missed that the node was added
+  /// again. Fewer peers prove nothing, since members that were removed together still admit each other.
+  private var isAdmittedByMajority: Bool {
+    let (indexers, admitters) = (driver.node.base.activeIndexers, driver.cards.admitters)
+    let count = indexers.count { key in
+      key == driver.node.localKey || driver.card(of: key).map { admitters.contains($0.server) } == true
+    }
+    return count > indexers.count / 2
   }
 }

@@ -95,6 +95,7 @@ extension NodeDriver {
     case .recovering: .recovery
     case .frozen: .frozen
     case .refused: .clone
+    case .removed: .notAdmitted
     // Nobody counts on the vote of a joining node.
     case .joining: nil
     case .active where node.base.isIndexer && (try? node.base.checkpoint()) != nil: .fastForward
