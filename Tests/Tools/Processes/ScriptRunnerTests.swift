@@ -20,7 +20,7 @@ import Testing
 
   @Test func aCrashEndsTheCaseWhateverItWaitsFor() throws {
     let report = try report(of: "$ registry\n$ kill -SEGV $server; sleep 600")
-    #expect(report.contains("did not get past it: crashed: rpc-serve --listen"))
+    #expect(report.contains("did not get past it: crashed: rpc-serve --"))
     #expect(report.contains("==> server.err <==\nlistening "))
   }
 

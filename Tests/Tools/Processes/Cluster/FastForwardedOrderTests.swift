@@ -38,7 +38,9 @@ import Testing
   }
 
   @Test func lateNodeStartsWithTheSignedState() async throws {
+    // The late node follows without being a member.
     let a = try ClusterNode()
+    #expect(try a.admin("privacy", "public").status == 0)
     let base = try await a.status().baseKey
     let b = try ClusterNode(bootstrap: base, peers: [a])
     try await Cluster.add(b, at: a)

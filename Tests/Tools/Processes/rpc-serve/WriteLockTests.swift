@@ -42,7 +42,8 @@ import Transport
     #expect(try await other.status().writable)
     // Peers can fetch stored blocks.
     let copy = Store()
-    let fetched = try copy.run("hc-log", ["replicate", "--connect", server.name, "--timeout", "100s", key])
+    let fetched = try copy.log(
+      "replicate", "--connect", server.name, "--identity", Tester.identity, "--timeout", "100s", key)
     #expect(fetched.status == 0, "\(fetched.messages)")
     // The writes of one caller stay in order.
     let third = client.begin("put-entry", Entry.named("late", description: "second").encoded())
