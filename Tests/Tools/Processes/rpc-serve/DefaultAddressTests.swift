@@ -58,7 +58,7 @@ import Testing
       window one; first=$!
       for store in two three; do window $store --bootstrap $(key one baseKey); done
       for store in two three; do
-        await grep 'to be admitted by' $store.log
+        await grep 'waits to be admitted by' $store.log
         key $store viewLength
         stop $first
         registry-admin admin-add-writer --storage one $(key $store localKey) >one.log 2>&1 & first=$!
