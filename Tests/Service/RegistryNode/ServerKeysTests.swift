@@ -6,7 +6,9 @@ import Testing
 /// How a private node knows the members that send no cards, and the peers that it has turned away.
 @Suite struct ServerKeysTests {
   private static func key(_ byte: UInt8) -> Fixed32 { Fixed32([UInt8](repeating: byte, count: 32))! }
-  private let (writer, first, second) = (key(1), key(2), key(3))
+  private let writer = key(1)
+  private let first = key(2)
+  private let second = key(3)
 
   private func naming(_ server: Fixed32, at time: UInt64, in keys: ServerKeys = ServerKeys()) -> ServerKeys {
     var keys = keys
