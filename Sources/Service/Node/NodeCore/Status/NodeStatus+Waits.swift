@@ -39,7 +39,8 @@ extension NodeStatus {
     }
     let command = "run `\(admission ?? "registry-admin add-writer \(name(local))")` on an indexer"
     guard let member = own?.member else {
-      let isCutOff = base.info.members > 0 && (live?.replicatingCount ?? 0) == 0
+      // A peer that turns this node away shows that the cluster is not lost.
+      let isCutOff = base.info.members > 0 && live.map { $0.replicatingCount == 0 && $0.closedDoors.isEmpty } != false
       let lastResort = isCutOff ? "; " + NodeWait.newClusterAdvice : ""
       return [NodeWait(.membership, "to be added as a writer: \(command)\(lastResort)")]
     }
