@@ -12,10 +12,11 @@ extension LiveStatus {
   /// Asks the running node until it knows of each node whether it is up. This takes seconds if a connection was lost
   /// just before.
   ///
+  /// - Parameter isQuiet: whether to wait without telling the user.
   /// - Returns: nil when no node is running, or when it does not answer.
-  static func listen(directory: String) -> LiveStatus? {
+  static func listen(directory: String, isQuiet: Bool = false) -> LiveStatus? {
     let end = ContinuousClock.now + .milliseconds(TimeScale.scaled(15_000))
-    var isTold = false
+    var isTold = isQuiet
     while true {
       guard let live = ask(directory: directory).status else { return nil }
       let open = (live.nodes ?? []).filter { $0.presence == .checking }

@@ -66,6 +66,9 @@ struct StartCommand: ParsableCommand {
       case let after? where hasWaited || isNew && !after.isRecovering: after.isFounder ? "created" : "joined"
       default: wasRunning ? "running" : "resumed"
       }
+    // In a private database, a new member and the others reconnect once they know each other. The joining ends with that, or
+    // the next command would find members that may be down.
+    if outcome == "joined", command.founding.isInvited { _ = LiveStatus.listen(directory: directory, isQuiet: true) }
     try report(outcome, after, node, in: directory)
     after?.access.warnIfUnchosen()
   }
