@@ -5,25 +5,31 @@ import Transport
 /// Handles the channels of a peer that a private node has not admitted. ``CallRouter`` refuses the peer's calls.
 ///
 /// A peer that knows the registry's key may send its heartbeat and wait, since only a heartbeat shows which member it
-/// is. Any other peer that asks for logs is disconnected: rejecting the channel would mean that the log is not here.
+/// is. A node of another registry has all its channels rejected, so that it can tell its operator of the wrong `--peer`.
+/// Any other peer that asks for logs is disconnected: rejecting the channel would mean that the log is not here.
 final class UnauthorizedPeerHandler: ConnectionPart {
   private static let timeoutMilliseconds: UInt64 = 10_000
+  /// A node of another registry reports the mistake only while it is connected.
+  private static let foreignTimeoutMilliseconds: UInt64 = 600_000
 
   private let cardKey: PairKey
   private let openCards: () -> CardPart?
   private var cards: CardPart?
   private var wantsLogs = false
-  private let deadline: UInt64
+  private var isForeign = false
+  private let openTime: UInt64
   /// Called once, if the peer is disconnected because it asked for logs.
   var onRefusal: (() -> Void)?
 
   /// - Parameter openCards: opens the heartbeat channel.
   init(on connection: Connection, cardKey: PairKey, openCards: @escaping () -> CardPart?) {
-    (self.cardKey, self.openCards, deadline) = (cardKey, openCards, connection.now + Self.timeoutMilliseconds)
+    (self.cardKey, self.openCards, openTime) = (cardKey, openCards, connection.now)
   }
 
-  /// Accepts the heartbeat channel, and leaves requests for other channels unanswered.
+  /// Accepts the heartbeat channel, which a node opens first, and leaves requests for other channels unanswered.
   func answer(_ key: PairKey, on connection: Connection) -> Bool {
+    if key.protocolName == cardKey.protocolName, key != cardKey { isForeign = true }
+    if isForeign { return false }
     if key == cardKey, cards == nil { cards = openCards() } else { wantsLogs = true }
     return true
   }
@@ -43,7 +49,10 @@ final class UnauthorizedPeerHandler: ConnectionPart {
     connection.closeSoon()
   }
 
-  var nextDeadline: UInt64? { isWaiting ? nil : deadline }
+  var nextDeadline: UInt64? {
+    isWaiting ? nil : openTime + (isForeign ? Self.foreignTimeoutMilliseconds : Self.timeoutMilliseconds)
+  }
+
   func expire(at now: UInt64, on connection: Connection) { connection.close() }
   func closed(_ reason: TransportError) { cards?.closed(reason) }
 }
