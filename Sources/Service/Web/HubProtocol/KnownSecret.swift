@@ -10,7 +10,7 @@ package enum KnownSecret {
   package static let maximumByteCount: UInt64 = 16 << 10
 
   private static let names: Set = [
-    ".env", ".envrc", ".netrc", "_netrc", ".pypirc", ".pgpass", ".git-credentials", "id_rsa", "id_dsa", "id_ecdsa",
+    ".envrc", ".netrc", "_netrc", ".pypirc", ".pgpass", ".git-credentials", "id_rsa", "id_dsa", "id_ecdsa",
     "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk",
   ]
   /// Files whose names mean a secret only in a certain folder. `secrets` is the folder of a store.
@@ -21,9 +21,11 @@ package enum KnownSecret {
 
   /// - Parameter path: the names of the folders and of the file.
   package static func isName(_ path: [String]) -> Bool {
-    guard let name = path.last?.lowercased() else { return false }
+    // An editor keeps its copy of a file under the same name with a tilde.
+    guard let name = path.last.map({ ($0.hasSuffix("~") ? $0.dropLast() : $0[...]).lowercased() }) else { return false }
     return names.contains(name) || places.contains(path.suffix(2).joined(separator: "/"))
       || name.hasPrefix(".env.") && !exampleEndings.contains(where: name.hasSuffix)
+      || name.hasSuffix(".env") && !exampleEndings.contains(where: ("." + name.dropLast(4)).hasSuffix)
   }
 
   package static func isContent(_ bytes: [UInt8]) -> Bool {
@@ -36,10 +38,10 @@ package enum KnownSecret {
     text.count == 128 && Hex.decode(String(decoding: text, as: UTF8.self)).flatMap { KeyPair(secretKey: $0) } != nil
   }
 
-  /// A key of OpenSSH, TLS or PGP, which may follow certificates.
+  /// A key of OpenSSH, TLS or PGP, which may follow certificates, or the attributes that `openssl pkcs12` prints.
   private static func isPrivateKey(_ text: ArraySlice<UInt8>) -> Bool {
     let start = "-----BEGIN ".utf8
-    return text.starts(with: start)
+    return (text.starts(with: start) || text.starts(with: "Bag Attributes".utf8))
       && lines(of: text).contains { line in
         line.starts(with: start)
           && ["PRIVATE KEY-----", "PRIVATE KEY BLOCK-----"].contains {
