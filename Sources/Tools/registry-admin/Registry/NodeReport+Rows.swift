@@ -154,6 +154,15 @@ extension NodeReport {
     if node.runsOldRelease {
       return advise("\(key): upgrade that node first, because it runs a release before \(OldestRelease.version)")
     }
+    // A node that was down may have missed an addition, and without a majority it cannot repeat that addition.
+    let lacksMajority = base.indexers.count { nodes.presence($0) == .up } < base.majority
+    let isUnknown = !status.members.contains { $0.key == node.key }
+    let rescue =
+      status.isPrivate && lacksMajority && isUnknown
+      ? node.server.map {
+        "if it became a member while this node was down, restart this node with `--peer \(options.text($0))@ADDRESS`; "
+          + "otherwise "
+      } : nil
     // A successor often has the name of a lost member, which `add-writer` would keep.
     let lost = status.members.first {
       !$0.member.isRemoved && nodes.presence($0.key) == .silent && nodes.name($0.key) == node.name
@@ -163,9 +172,9 @@ extension NodeReport {
         "`registry-admin rotate \(options.text($0.key)) \(key)` replaces the "
           + "silent member of the same name with this new node"
       }
-      ?? (status.members.contains { $0.key == node.key } ? "it was removed; " : "")
+      ?? (isUnknown ? "" : "it was removed; ")
       + "`registry-admin add-writer \(key)` adds it"
-    return advise("\(key): \(advice)")
+    return advise("\(key): \(rescue ?? "")\(advice)")
   }
 
   /// The brief form takes the problems from ``problems`` instead, as whole sentences.

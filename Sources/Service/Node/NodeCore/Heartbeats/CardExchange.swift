@@ -370,8 +370,11 @@ public final class CardExchange {
   }
 
   /// Whether a member refuses to admit this node, and no other peer has admitted it.
+  /// A member that was down while this node joined does not count, so that this node goes on accepting writes.
   package var isShutOut: Bool {
-    guard case let doors = closedDoors, !doors.isEmpty, admitters.isEmpty else { return false }
+    guard !closedDoors.isEmpty, admitters.isEmpty else { return false }
+    let unaware = isMember ? rejections.filter(\.value.deniesRemoval) : [:]
+    let doors = closedDoors.filter { unaware[$0] == nil }
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }
 

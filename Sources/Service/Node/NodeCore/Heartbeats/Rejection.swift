@@ -6,6 +6,10 @@ package struct Rejection: Sendable, Hashable {
   package var privacy = Privacy()
   /// Whether the sender knows the peer as a removed member.
   package var wasRemoved = false
+
+  /// Whether the sender says that it knows of no removal. Release 0.6.0 sends no payload, so it says neither that nor
+  /// that it is private.
+  var deniesRemoval: Bool { privacy.isPrivate && !wasRemoved }
 }
 
 extension Rejection: CompactCodable {

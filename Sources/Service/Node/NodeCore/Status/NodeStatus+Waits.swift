@@ -13,11 +13,21 @@ extension NodeStatus {
       return [NodeWait(.notAdmitted, text, from: live?.closedDoors ?? [])]
     }
     guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
+    let doors = live.closedDoors.map(name).joined(separator: ", ")
+    if let admission, members.contains(where: { $0.key == base.localKey && !$0.member.isRemoved }) {
+      // `add-writer` and `grant` need a majority, which may need this node.
+      let server = live.nodes?.first { $0.key == base.localKey }?.server.map(name) ?? "SERVER-KEY"
+      let text =
+        "to be admitted by \(doors), because the registry is private, and they do not know this node as a member. "
+        + "If they were down when this node joined, start a member that they know, or restart them with `--peer "
+        + "\(server)@\(live.addresses.first ?? "ADDRESS")`. If this node was removed, run `\(admission)` on a member"
+      return [NodeWait(.notAdmitted, text, from: live.closedDoors)]
+    }
     let command = admission.map { "run `\($0)` on a member, or " } ?? ""
     return [
       NodeWait(
         .notAdmitted,
-        "to be admitted by \(live.closedDoors.map(name).joined(separator: ", ")), because the registry is "
+        "to be admitted by \(doors), because the registry is "
           + "private: \(command)run `registry-admin grant replica --right read --key KEY` on a member, where KEY "
           + "is this node's server key. You can also add that key to each member's --rights file",
         from: live.closedDoors)
