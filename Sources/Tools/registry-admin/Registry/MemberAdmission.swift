@@ -21,7 +21,7 @@ struct MemberAdmission {
   ///
   /// - Throws: if the key is known to be another one than that member's server key.
   func admit(_ server: Fixed32, as writer: Fixed32) throws {
-    let hint = "give the key that the JavaScript node prints as `server`, or as `RPC server public key`"
+    let hint = "give the key that the JavaScript node prints after \"server\" or \"RPC server public key\""
     if let own = writer == node.localKey ? node.serverKeyPair?.publicKey : nodes.server(writer) {
       guard own != server else { return }
       throw ToolError(
