@@ -160,7 +160,7 @@ extension NodeReport {
     let rescue =
       status.isPrivate && lacksMajority && isUnknown
       ? node.server.map {
-        "if it became a member while this node was down, restart this node with `--peer \(options.text($0))@ADDRESS`; "
+        "if it became a member while this node was down, restart this node with --peer \(options.text($0))@ADDRESS; "
           + "otherwise "
       } : nil
     // A successor often has the name of a lost member, which `add-writer` would keep.

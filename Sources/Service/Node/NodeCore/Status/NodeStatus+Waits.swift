@@ -19,8 +19,8 @@ extension NodeStatus {
       let server = live.nodes?.first { $0.key == base.localKey }?.server.map(name) ?? "SERVER-KEY"
       let text =
         "to be admitted by \(doors), because the registry is private, and they do not know this node as a member. "
-        + "If they were down when this node joined, start a member that they know, or restart them with `--peer "
-        + "\(server)@\(live.addresses.first ?? "ADDRESS")`. If this node was removed, run `\(admission)` on a member"
+        + "If they were down when this node joined, start a member that they know, or restart them with --peer "
+        + "\(server)@\(live.addresses.first ?? "ADDRESS"). If this node was removed, run `\(admission)` on a member"
       return [NodeWait(.notAdmitted, text, from: live.closedDoors)]
     }
     let command = admission.map { "run `\($0)` on a member, or " } ?? ""
