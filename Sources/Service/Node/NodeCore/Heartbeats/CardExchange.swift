@@ -177,11 +177,18 @@ public final class CardExchange {
     isolated.removeAll { $0 === peer }
     guard peer.isOpen, peer.isolation == nil else { return }
     defer { noteCompany(now) }
-    if let key = peer.remotePublicKey, !isOpen(with: key) {
+    if let key = peer.remotePublicKey, !isOpen(with: key), !mayEndForAdmission(peer) {
       table.lost(server: key, now: now)
     }
     guard !peers.contains(where: \.isOpen) else { return }
     (renewalTime, listeningSince) = (nil, nil)
+  }
+
+  /// A private node admits a new member by closing the connection on which it has turned that member away. The end of such
+  /// a connection is no sign that the other side is down.
+  private func mayEndForAdmission(_ peer: CardPeer) -> Bool {
+    peer.rejection != nil
+      || peer.standing == .stranger && members().contains { table[$0]?.card.server == peer.remotePublicKey }
   }
 
   // MARK: Cards
