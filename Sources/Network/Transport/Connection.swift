@@ -15,9 +15,6 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   public private(set) var peer: Peer?
   /// Whether this side started the connection or accepted it.
   public var role: StreamRole { stream.role }
-  /// Whether the peer connected from this machine: over a Unix socket, or from a loopback address. Always false for a
-  /// connection that this side started: behind a local address there may be a tunnel.
-  public let comesFromThisMachine: Bool
   /// 64 bytes that identify the connection; empty until the handshake is complete.
   public var handshakeHash: [UInt8] { stream.outcome?.handshakeHash ?? [] }
   /// Why the connection was closed; nil while it is open.
@@ -64,7 +61,6 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
     self.link = link
     self.eventLoop = eventLoop
     self.address = address
-    comesFromThisMachine = stream.role == .responder && address.isLocal
     self.stream = stream
     self.settings = settings
     self.budget = budget

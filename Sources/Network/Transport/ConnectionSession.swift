@@ -7,9 +7,6 @@ public struct Peer: Hashable, Sendable {
   public let publicKey: Fixed32
   /// The address it connects from, or the address this side connected to.
   public let address: TransportAddress
-
-  /// Whether it is on this machine.
-  public var isLocal: Bool { address.isLocal }
 }
 
 /// What runs over a connection once the peer has proved its key. Called on the connection's event loop only.

@@ -3,6 +3,7 @@ import Glibc
 import RegistryNode
 import SystemPackage
 import ToolKit
+import Transport
 
 struct MakeTokenCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

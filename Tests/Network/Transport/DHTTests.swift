@@ -90,7 +90,6 @@ final class LoneDHTNode: Sendable {
     let loop = try loop(node)
     let client = try await client(of: server.key, on: loop)
     #expect(try await client.call("echo", [1, 2, 3]) == [1, 2, 3])
-    #expect(try await client.call("here", []) == [1])
     #expect(client.serverAddress.path == .thisMachine)
     // More than the windows on the way.
     let large = [UInt8](repeating: 3, count: 9 << 20)

@@ -115,9 +115,8 @@ import Testing
     let client = Mutex<RPCClient?>(nil)
   }
 
-  /// A peer that has connected from this machine counts as local. A peer that this side has connected to is not,
-  /// wherever it seems to be: its calls come back over the same connection.
-  @Test func onlyIncomingPeersCountAsLocal() async throws {
+  /// The calls of a peer that this side has connected to come back over the same connection.
+  @Test func dialedPeerCanCallBack() async throws {
     let loops = [TransportLoop(), TransportLoop()]
     let keys = [1, 2].map { KeyPair(seed: Fixed32([UInt8](repeating: $0, count: 32))!) }
     let folder = TemporaryDirectory()
@@ -138,13 +137,9 @@ import Testing
       node.start()
       try eventually("the connection") { caller.client.withLock { $0 != nil } }
       let client = try #require(caller.client.withLock { $0 })
-      #expect(try await client.call("here", []) == [0])
+      #expect(try await client.call("echo", [7]) == [7])
       await node.stop()
       await other.drain(timeoutMilliseconds: 0)
-      // The same addresses, the other way round.
-      let server = try await TestServer(addresses: [address])
-      #expect(try await server.client().call("here", []) == [1])
-      await server.stop()
     }
     for loop in loops { await loop.shutdown() }
   }

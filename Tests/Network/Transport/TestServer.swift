@@ -26,7 +26,6 @@ final class TestService: RPCService {
       case "later":
         deferred.withLock { $0.append(call) }
         return .deferred
-      case "here": return .value([call.comesFromThisMachine ? 1 : 0])
       case "one-by-one":
         guard !hasAnswered else {
           call.postpone()

@@ -6,8 +6,8 @@ internal import ProtomuxRPC
 /// Passes calls on to another server, which answers them as if their callers had connected there.
 ///
 /// Each caller gets a connection of its own, so that the server sees it leave or give up, and one that does not read
-/// its replies holds up no other. The value of a call that is passed on is `caller's key (32) ‖ bool comes from this
-/// machine ‖ value`. The server believes that only of the key in its ``RPCServerSettings/relayKey``.
+/// its replies holds up no other. The value of a call that is passed on is `caller's key (32) ‖ value`.
+/// The server believes that only of the key in its ``RPCServerSettings/relayKey``.
 package final class RPCRelay: RPCService {
   private let server: PeerAddress
   private let keyPair: KeyPair
@@ -65,7 +65,7 @@ final class RelayLine: @unchecked Sendable {
     }
     guard case .open(let connection, let part) = state else { return }
     guard !call.isAbandoned else { return call.reply(.failure(.requestFailed(Self.abandoned))) }
-    let value = call.peer.publicKey.bytes + [call.comesFromThisMachine ? 1 : 0] + call.request.value
+    let value = call.peer.publicKey.bytes + call.request.value
     guard !call.request.isEvent else { return part.notify(call.request.method, value, on: connection) }
     let id = RPCServerPart.CallID(id: call.request.id, channel: call.channel)
     let passed = part.call(call.request.method, value, timeoutMilliseconds: nil, on: connection) { [self] result in
@@ -128,10 +128,10 @@ extension RPCCall {
   /// The call as its caller made it at an ``RPCRelay``; nil when the value does not name one.
   var unwrapped: RPCCall? {
     let value = request.value
-    guard value.count >= 33, let key = Fixed32(Array(value[..<32])) else { return nil }
+    guard value.count >= 32, let key = Fixed32(Array(value[..<32])) else { return nil }
     return RPCCall(
       peer: Peer(publicKey: key, address: peer.address),
-      request: RPCRequest(id: request.id, method: request.method, value: Array(value[33...])),
-      isLocal: value[32] == 1, part: part, channel: channel)
+      request: RPCRequest(id: request.id, method: request.method, value: Array(value[32...])),
+      part: part, channel: channel)
   }
 }

@@ -74,8 +74,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
         case .request(let request) = try endpoints[channel]?.receive(
           type: type, payload: payload, on: &connection.mux)
       else { return }
-      let call = RPCCall(
-        peer: peer, request: request, isLocal: connection.comesFromThisMachine, part: self, channel: channel)
+      let call = RPCCall(peer: peer, request: request, part: self, channel: channel)
       if let call = isRelayed ? call.unwrapped : call { dispatcher.add(call) }
     case .closed(let channel, _): endpoints[channel] = nil
     }

@@ -29,8 +29,6 @@ public struct RPCCall: Sendable {
   public let peer: Peer
   /// The method and its value.
   public let request: RPCRequest
-  /// Whether the caller connected from this machine; see ``Connection/comesFromThisMachine``.
-  public var comesFromThisMachine: Bool { isLocal }
 
   /// Whether nobody waits for the answer any more: the caller has gone, or has said that it gave up. It may have
   /// repeated the call elsewhere, and made newer ones. False for an event, for which nobody ever waits. From any thread.
@@ -44,7 +42,6 @@ public struct RPCCall: Sendable {
   /// The same for all calls of one connection. Read it on the event loop.
   package var connectionID: Fixed32 { Fixed32(Array(part.connection.handshakeHash.prefix(32))) ?? peer.publicKey }
 
-  let isLocal: Bool
   let part: RPCServerPart
   let channel: MuxChannel
 

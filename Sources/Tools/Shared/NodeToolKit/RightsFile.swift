@@ -3,6 +3,7 @@ import HypercoreCrypto
 import RegistryCalls
 import RegistryNode
 import ToolKit
+import Transport
 
 /// The file of `--rights`, or that of `--http-tokens`, which has no keys.
 struct RightsFile: RightsSource {

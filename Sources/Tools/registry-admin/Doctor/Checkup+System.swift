@@ -4,6 +4,7 @@ import Corestore
 import Glibc
 import RegistryNode
 import ToolKit
+import Transport
 
 extension Checkup {
   // MARK: Programs
