@@ -66,15 +66,14 @@ struct Survey {
     } else if checkpoint == nil {
       for reader in base.readers.all where !reader.isFrozen && reader.source.length > 0 {
         // The own log has news only for a node that has lost its database.
-        guard reader.key == base.ownLog?.key ? !reader.isIdle : try isRemoved(reader.key) == false else { continue }
+        guard reader.key == base.ownLog?.key ? !reader.isIdle : try base.isRemoved(reader.key) == false else {
+          continue
+        }
         words[reader.key] = try logs.lastWord(of: reader.key)
         keys.append(words[reader.key]?.value)
       }
       trail.avoided = Set(chain.map(\.key) + offered.filter { isPast($0.core) }.map(\.key))
-      links = try offered.filter { link in
-        guard link.follows(own) else { return true }
-        return try link.isSigner(of: own) || isRemoved(link.writer) != true
-      }
+      links = try offered.filter { try !$0.follows(own) || base.honours($0) }
       for link in links where try link.follows(own) || isLastWordOfMember(link) { trail.trust(link) }
     }
     var named: [Manifest] = []
@@ -94,12 +93,7 @@ struct Survey {
 
   private func isLastWordOfMember(_ link: Link) throws -> Bool {
     try link.writer != base.ownLog?.key && link.place >= words[link.writer]?.length ?? 0
-      && isRemoved(link.writer) == false
-  }
-
-  /// Nil for a stranger, and while the record is missing, which the view then fetches.
-  private func isRemoved(_ writer: Fixed32) throws -> Bool? {
-    do { return try base.system.get(writer)?.isRemoved } catch LogError.blockNotAvailable { return nil }
+      && base.isRemoved(link.writer) == false
   }
 
   // MARK: Choice
@@ -114,7 +108,7 @@ struct Survey {
     else { return }
     let theirs = Standing(
       replacements: replacements, length: max(length, isOwn && state == nil ? base.announcedLength : 0),
-      signerCount: core.signers.count, activeCount: try active(on: core).count { try isRemoved($0) != true })
+      signerCount: core.signers.count, activeCount: try active(on: core).count { try base.isRemoved($0) != true })
     var ours = Standing(
       replacements: ownReplacements, length: base.reachedLength,
       signerCount: own.signers.count, activeCount: active(on: own).count)

@@ -45,6 +45,8 @@ package struct QuorumRecovery {
   package private(set) var objection: Objection?
   /// The lost indexers that may not know the operation. They cannot follow, and hold up their own removal.
   package private(set) var outdated: [Fixed32] = []
+  /// Whether the database becomes private, because the node cannot tell its setting, and the members that could are lost.
+  package let closesDatabase: Bool
 
   private let node: RegistryNode
   private let indexers: [Fixed32]
@@ -55,7 +57,7 @@ package struct QuorumRecovery {
   /// - Throws: ``Obstacle``, ``MembersInDoubt``.
   package init(at node: RegistryNode, without lost: Set<Fixed32>, isUp: ((Fixed32) -> Bool)?) throws {
     precondition(node.localKey.map(lost.contains) != true, "The node that recovers the quorum is not lost")
-    self.node = node
+    (self.node, closesDatabase) = (node, node.isPrivacyUnknown)
     self.lost = lost.sorted(by: <)
     indexers = try node.base.status().indexers
     let strangers = lost.subtracting(indexers)
@@ -112,6 +114,7 @@ package struct QuorumRecovery {
     // An operation without effect is undone with the transaction, so that no other node ever sees it.
     let hadEffect = node.base.replacementStart?.key != replacement.system.key
     guard hadEffect else { throw Obstacle.lacksViews }
+    if closesDatabase { try node.adopt(node.privacy().turned(private: true)) }
     return true
   }
 

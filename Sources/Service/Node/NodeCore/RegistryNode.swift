@@ -93,7 +93,11 @@ public final class RegistryNode {
       let base = try Autobase(logs, applying, key: bootstrap)
       base.gate = gate
       base.usesHandovers = true
-      guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
+      guard !store.isReadOnly, base.info.members == 0, !base.isRecovering else { return base }
+      guard base.isWritable else {
+        try awaitFirstPrivacy(in: logs.get(key: base.key))
+        return base
+      }
       try logs.get(key: base.key).setUserData(privacyKey, privacy.encoded())
       if let founding, !founding.isRegistry {
         try founding.requireCallable(after: nil)

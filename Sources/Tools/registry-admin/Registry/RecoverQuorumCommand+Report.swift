@@ -48,6 +48,11 @@ extension RecoverQuorumCommand {
     }
     try output.flush()
     guard result != nil else { return }
+    if plan.recovery.closesDatabase {
+      Messages.warning(
+        "the \(plan.noun) is now private as a precaution, because no member has told this node its setting")
+      Messages.hint("\(here: "registry-admin privacy public") lets everybody read it")
+    }
     if replacement.indexers.count < 3 {
       Messages.hint(
         "add nodes with \(here: "registry-admin add-writer NEW"), so that the "

@@ -126,7 +126,13 @@ struct Setup {
     schema.own?.warnOfMissingPrograms(in: path)
     if founding.isPublic { standing.access.warnOfIgnoredPublic() }
     if purpose != .start { standing.access.warnIfUnchosen() }
-    if node.isPrivacyUnknown {
+    if node.awaitsPrivacy {
+      if node.base.info.members > 0 {
+        Messages.hint(
+          "if no member can be reached, and the database is public, \(here: "registry-admin privacy public") opens this node"
+        )
+      }
+    } else if node.isPrivacyUnknown {
       Messages.warning(
         "the node refuses unknown peers as a precaution, because its registry may be private: the "
           + "store's secrets do not record which registry it is, or whether it is private")

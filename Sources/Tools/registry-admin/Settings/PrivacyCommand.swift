@@ -37,10 +37,11 @@ struct PrivacyCommand: AuditedCommand {
       let live = try choice == .private ? LiveStatus.ask(directory: location.resolve().path).status : nil
       try store.write {
         let node = try RegistryNode.forTool(store)
-        guard try node.isWriter() else { throw Recovery.unwritable(node) }
+        let privacy = try node.privacy()
+        guard try node.isWriter() else { return try choose(choice, atNonMember: node) }
         if choice == .private { try requireMajority(at: node, live) }
         if choice == .public, !isForced { try requireNoLimits(at: node) }
-        try node.adopt(node.privacy().turned(private: choice == .private))
+        try node.adopt(choice == .private ? privacy.closedAnew : privacy.turned(private: false))
       }
     }
     let closing = try choice == .private ? Closing.awaited(by: change) : nil
@@ -64,6 +65,13 @@ struct PrivacyCommand: AuditedCommand {
     try closing?.require(options)
     if !options.json { try output.line(isPrivate ? "private" : "public") }
     try output.flush()
+  }
+
+  /// A node that is no member has no say in the setting. Only while such a node cannot tell the setting, its operator may
+  /// confirm that the database is public. The count stays, so that a later choice of the members wins.
+  private func choose(_ choice: Choice, atNonMember node: RegistryNode) throws {
+    guard choice == .public, node.isPrivacyUnknown else { throw Recovery.unwritable(node) }
+    try node.adopt(node.privacy())
   }
 
   /// Teams with limited tokens rely on their models being hidden, and a public registry hides nothing.

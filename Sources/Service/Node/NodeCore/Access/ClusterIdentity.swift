@@ -7,8 +7,8 @@ import Hypercore
 /// its database neither founds a registry with its old entries, nor shows a private one to strangers.
 package struct ClusterIdentity: Equatable {
   let registry: Fixed32
-  /// Whether the registry is private. Nil if the database was lost before this was saved, until a member or the
-  /// operator supplies it.
+  /// Whether the registry is private. Nil at a node that joins or was restored, and if the database was lost before this
+  /// was saved, until a peer or the operator supplies the setting.
   package var privacy: Privacy?
   /// The server keys of the other members, from which the node recovers its log.
   package var members: [Fixed32] = []
@@ -50,9 +50,14 @@ extension RegistryNode {
   }
 
   package var identity: ClusterIdentity {
-    if let noted = ClusterIdentity.of(store), noted.registry == base.key { return noted }
-    let isLost = base.isRecovering && base.info.members == 0 && store.secrets is SecretDirectory
-    return ClusterIdentity(registry: base.key, privacy: isLost ? nil : Privacy())
+    var identity = ClusterIdentity(registry: base.key, privacy: Privacy())
+    if let noted = ClusterIdentity.of(store), noted.registry == base.key {
+      identity = noted
+    } else if base.isRecovering, base.info.members == 0, store.secrets is SecretDirectory {
+      identity.privacy = nil
+    }
+    if awaitsPrivacy, identity.privacy?.isPrivate != true { identity.privacy = nil }
+    return identity
   }
 
   /// Whether the node lets no stranger in, since it cannot tell whether its registry is private.

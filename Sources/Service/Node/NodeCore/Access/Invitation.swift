@@ -88,9 +88,11 @@ extension RegistryNode {
     var kept = invitation
     kept.secret = Blake2b.hash(invitation.secret).bytes
     try store.write {
-      if base.info.members == 0 { try base.setCheckpoint(invitation.checkpoint) }
+      let isEmpty = base.info.members == 0
+      if isEmpty { try base.setCheckpoint(invitation.checkpoint) }
       try keep(kept, as: Self.joinedKey)
-      try adopt(invitation.privacy)
+      // The invitation may be as old as the backup from which the node has its data.
+      if isEmpty || invitation.privacy.isPrivate { try adopt(invitation.privacy) }
     }
   }
 

@@ -37,6 +37,10 @@ package struct Privacy: Sendable, Hashable, Comparable {
     if isExhausted { return wanted ? Privacy(changeCount: .max) : self }
     return Privacy(changeCount: wanted ? next + 1 : next)
   }
+
+  /// The setting after an operator has closed the database. The count grows even in a private database, because a member
+  /// that is down may have stored an earlier choice of `public`, which must not win when that member returns.
+  package var closedAnew: Privacy { turned(private: false).turned(private: true) }
 }
 
 extension Privacy: CompactCodable {
@@ -46,25 +50,45 @@ extension Privacy: CompactCodable {
 
 extension RegistryNode {
   static let privacyKey = "hypertools/privacy"
+  private static let doubtKey = "hypertools/privacy-unknown"
 
+  /// The stored setting, which may be outdated while ``isPrivacyUnknown``.
   package func privacy() throws -> Privacy { try kept(Self.privacyKey) ?? Privacy() }
 
-  /// The setting of the database; nil while a node that joins has heard nothing from its peers, and
-  /// while a node that has lost its database cannot tell.
-  package func knownPrivacy() throws -> Privacy? {
-    let stored = try privacy()
-    return isPrivacyUnknown || awaitsPrivacy(having: stored) ? nil : stored
+  /// The setting of the database; nil while the node cannot tell.
+  package func knownPrivacy() throws -> Privacy? { isPrivacyUnknown ? nil : try privacy() }
+
+  /// Whether the node has joined, or was restored, and nobody has told it the present setting since.
+  package var awaitsPrivacy: Bool {
+    (try? store.read { try foundersLog.userData(Self.doubtKey) == nil }) != true
   }
 
-  /// Whether the node has neither a setting nor any data of its database yet.
-  package func awaitsPrivacy(having privacy: Privacy) -> Bool { privacy == Privacy() && base.info.members == 0 }
+  private var foundersLog: Hypercore {
+    get throws { try store.namespace(Self.namespace).get(key: base.key, isReadOnly: store.isReadOnly) }
+  }
 
-  /// Stores a privacy setting, unless the stored one is newer.
+  /// Makes a new node that joins a database wait for the setting. Its store may already hold the logs.
+  ///
+  /// - Parameter log: the founder's.
+  static func awaitFirstPrivacy(in log: Hypercore) throws {
+    guard try log.userData(privacyKey) == nil, try log.userData(doubtKey) == nil else { return }
+    try log.setUserData(doubtKey, [1])
+  }
+
+  /// Makes a restored node wait for the setting, since the database may have become private after the backup.
+  package func doubtPrivacy() throws {
+    if try !privacy().isPrivate { try store.write { try foundersLog.setUserData(Self.doubtKey, [1]) } }
+  }
+
+  /// Stores a setting that the operator or a peer has supplied, unless the stored one is newer.
   package func adopt(_ privacy: Privacy) throws {
     // The secrets may be read-only, or the disk full. A running node tries again.
     try? saveIdentity(privacy)
-    guard try self.privacy() < privacy else { return }
-    try store.write { try keep(max(self.privacy(), privacy), as: Self.privacyKey) }
+    guard try self.privacy() < privacy || awaitsPrivacy else { return }
+    try store.write {
+      try keep(max(self.privacy(), privacy), as: Self.privacyKey)
+      try foundersLog.setUserData(Self.doubtKey, nil)
+    }
   }
 
   /// Reads a value stored beside the founder's log, where a node that is restored from a backup finds it, too.

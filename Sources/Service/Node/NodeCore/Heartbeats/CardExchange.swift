@@ -78,6 +78,8 @@ public final class CardExchange {
   package var onAnswer: (_ now: UInt64) -> Void = { _ in }
   /// What the next card of this node says about its addresses and its privacy.
   package var contact = Contact()
+  /// Whether this node cannot tell if the database is private.
+  package var isPrivacyUnknown = false { didSet { if isPrivacyUnknown != oldValue { renewSoon() } } }
   /// The ``NodeCard/parting`` for the next card of this node.
   var parting: Checkout?
   /// The settings that this node enforces. A command may be waiting to hear of a change, so the next card is due soon.
@@ -360,30 +362,6 @@ public final class CardExchange {
 
   /// Whether the peer with this server key has proved that it knows the registry's key.
   package func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
-
-  /// The server keys of the private peers that do not admit this node.
-  package var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
-
-  /// What the peers that do not admit this node have told it, by their server keys.
-  package var rejections: [Fixed32: Rejection] {
-    peers.reduce(into: [:]) { all, peer in
-      if let server = peer.remotePublicKey, let rejection = peer.rejection { all[server] = rejection }
-    }
-  }
-
-  /// The server keys of the peers that admit this node, and that it admits.
-  package var admitters: [Fixed32] {
-    peers.filter { $0.hasAdmitted && $0.standing == .equal }.compactMap(\.remotePublicKey)
-  }
-
-  /// Whether a member refuses to admit this node, and no other peer has admitted it.
-  /// A member that was down while this node joined does not count, so that this node goes on accepting writes.
-  package var isShutOut: Bool {
-    guard !closedDoors.isEmpty, admitters.isEmpty else { return false }
-    let unaware = isMember ? rejections.filter(\.value.deniesRemoval) : [:]
-    let doors = closedDoors.filter { unaware[$0] == nil }
-    return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
-  }
 
   func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
     guard writer != author?.writer, presence(of: writer, now: now) == .up else { return false }

@@ -45,6 +45,13 @@ public final class CardPeer {
   /// Whether the peer has sent a message that only admitted nodes get. An open channel is no proof: `barred` may follow
   /// a moment later.
   private(set) var hasAdmitted = false
+  /// Whether the peer cannot tell if the database is private, so that its card proves nothing about that.
+  private(set) var isPrivacyUnknown = false
+  private var hasSentPrivacyUnknown = false
+  /// Whether fresh cards have arrived since the peer last said anything about ``isPrivacyUnknown``.
+  private(set) var hasSentCards = false
+  /// The links in the last offer of a peer that this node does not admit; empty once the gate has taken them.
+  package var shownLinks: [[UInt8]] = []
   /// The public key that the other side has proved; nil when the caller did not supply it.
   package let remotePublicKey: Fixed32?
 
@@ -159,12 +166,17 @@ public final class CardPeer {
     guard carries(type) else { return }
     (hasAdmitted, heardTime) = (type != .barred, now)
     switch type {
-    case .remembered, .fresh: try receiveCards(payload, areFresh: type == .fresh, now)
+    case .remembered, .fresh:
+      try receiveCards(payload, areFresh: type == .fresh, now)
+      if type == .fresh { hasSentCards = true }
     case .barred:
       if standing == .equal { standing = .barred }
       rejection = (try? Rejection(decoding: Array(payload))) ?? Rejection()
       exchange.onCompany()
+    case .offer where standing == .stranger:
+      if let links = (try? Offer(message: Array(payload)))?.links, !links.isEmpty { shownLinks = links }
     case _ where standing != .equal: break
+    case .privacyUnknown: (isPrivacyUnknown, hasSentCards) = (payload.first != 0, false)
     case .signatures:
       // The limit is generous: a signature has 64 bytes, and a registry three views.
       guard payload.count <= 4_096 else { return }
@@ -232,15 +244,17 @@ public final class CardPeer {
     }
   }
 
+  /// A peer that has turned this node away gets the offer only for new links, which may prove that this node is an indexer.
   func send(_ offer: Offer) {
-    guard isOpen, !isClosed, standing == .equal, carries(.offer),
+    guard isOpen, !isClosed, standing != .stranger, carries(.offer),
       case let before = Swift.exchange(&sentOffer, with: offer),
-      before != offer
+      standing == .equal ? before != offer : before?.links != offer.links
     else { return }
     var new = offer
     if offer.links == before?.links { new.links = [] }
     // An offer that does not fit into a frame is dropped: peers would not accept so long a chain of links anyway.
-    send(.offer) { $0.raw(new.message) }
+    try? carrier.mux.send(type: CardMessage.offer.rawValue, on: channel) { $0.raw(new.message) }
+    carrier.setNeedsFlush()
   }
 
   /// Sends a message, provided that both sides admit each other and the peer's isolation allows the type.
@@ -260,6 +274,9 @@ public final class CardPeer {
   func send(_ table: CardTable, now: UInt64) {
     checkedCount = 0
     guard takesCards else { return }
+    if Swift.exchange(&hasSentPrivacyUnknown, with: exchange.isPrivacyUnknown) != exchange.isPrivacyUnknown {
+      send(.privacyUnknown) { $0.bool(exchange.isPrivacyUnknown) }
+    }
     if greeting != nil { send(.clock) { $0.uint(exchange.clock()) } }
     // Forget what peers know about writers that this node has forgotten.
     known = known.filter { table[$0.key] != nil }
@@ -318,4 +335,6 @@ package enum CardMessage: UInt64 {
   case voteRequest = 14
   /// The `ServerKeys` that operators have named for the present members.
   case serverKeys = 15
+  /// A `bool`: whether the sender cannot tell if the database is private. False until the first such message.
+  case privacyUnknown = 16
 }

@@ -12,7 +12,10 @@ extension NodeStatus {
         "to be added again after it was removed from the cluster, and refuses writes: run `\(admission)` on a member"
       return [NodeWait(.notAdmitted, text, from: live?.closedDoors ?? [])]
     }
-    guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
+    // Two nodes that wait to join admit each other, and have nothing to replicate.
+    guard let live, live.replicatingCount == 0 || live.isShutOut || !isFounded, !live.closedDoors.isEmpty else {
+      return []
+    }
     let doors = live.closedDoors.map(name).joined(separator: ", ")
     if let admission, members.contains(where: { $0.key == base.localKey && !$0.member.isRemoved }) {
       // `add-writer` and `grant` need a majority, which may need this node.

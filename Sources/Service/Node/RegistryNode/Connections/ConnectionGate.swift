@@ -27,6 +27,9 @@ package final class ConnectionGate {
   package var vouched: Set<Fixed32> = []
   /// What the node knew of its registry before it may have lost its database.
   private var remembered: ClusterIdentity
+  /// Whether the node cannot tell if the registry is private; see `RegistryNode.knownPrivacy()`.
+  private var isPrivacyUnknown: Bool
+  private var successors = Successors()
   /// What ``followCards()`` has last acted on.
   private var heard = (privacy: Privacy(), memberCount: UInt64(0), cardCount: 0)
   private let driver: NodeDriver
@@ -37,17 +40,20 @@ package final class ConnectionGate {
   package init(_ driver: NodeDriver, _ rights: Rights, ownKeys: Set<Fixed32>) throws {
     (self.driver, self.rights, self.ownKeys, privacy) = (driver, rights, ownKeys, try driver.node.privacy())
     remembered = driver.node.identity
+    isPrivacyUnknown = remembered.privacy == nil
     driver.cards.onServerKeys = { [weak self] in self?.hear($0, from: $1.remotePublicKey) }
     driver.cards.wasRemoved = { [weak self] in self?.roster.removed.contains($0) == true }
     update()
   }
 
-  /// Whether only known keys are admitted: the registry is private, or the node cannot tell.
-  private var isClosed: Bool { privacy.isPrivate || remembered.privacy == nil }
+  /// Whether only known keys may call: the registry is private, or the node cannot tell.
+  private var refusesCallers: Bool { privacy.isPrivate || isPrivacyUnknown }
 
-  /// Whether only known keys may call. A node that has yet to learn the setting has no data, and must still admit unknown
-  /// peers: any of them may be the member that brings the setting.
-  private var refusesCallers: Bool { isClosed || driver.node.awaitsPrivacy(having: privacy) }
+  /// Whether only known keys are admitted as peers. A new node has no data yet, and must admit unknown peers: any of them
+  /// may be the member that brings the setting.
+  private var isClosed: Bool {
+    privacy.isPrivate || isPrivacyUnknown && (driver.node.base.info.members > 0 || driver.node.base.isRecovering)
+  }
 
   /// Whether a caller may use a method. This runs for each call, so it does not reload the permissions files.
   package func admits(_ key: Fixed32, calling method: NodeMethod?) -> Bool {
@@ -65,7 +71,8 @@ package final class ConnectionGate {
 
   private func knows(_ key: Fixed32, _ rights: RegistryRights) -> Bool {
     ownKeys.contains(key) || roster.has(key) || rights.names(key) || outlastsGrant(key)
-      || (vouched.contains(key) || driver.node.base.isRecovering && remembered.members.contains(key))
+      || (vouched.contains(key) || successors.has(key, at: driver)
+        || driver.node.base.isRecovering && remembered.members.contains(key))
         && !roster.removed.contains(key)
   }
 
@@ -115,7 +122,10 @@ package final class ConnectionGate {
   }
 
   /// Calls ``review()`` if another process has changed whether the registry is private.
-  package func followStore() { if (try? driver.node.privacy()) ?? privacy > privacy { review() } }
+  package func followStore() {
+    let node = driver.node
+    if (try? node.privacy()) ?? privacy > privacy || isPrivacyUnknown && !node.isPrivacyUnknown { review() }
+  }
 
   /// Acts on a new member or card without waiting for the next review. A new node must turn private before it has any
   /// data to serve. It must also save the members at once: if it lost its database without them, it would join a
@@ -125,7 +135,7 @@ package final class ConnectionGate {
     let highest = cards.lazy.compactMap(\.card.contact?.privacy).max() ?? privacy
     let new = (highest, driver.node.base.info.members, cards.count)
     guard exchange(&heard, with: new) != new else { return }
-    if highest > privacy { return review() }
+    if highest > privacy || isPrivacyUnknown { return review() }
     followStore()
     update()
   }
@@ -139,15 +149,15 @@ package final class ConnectionGate {
     let rejections = Rejections(at: driver, roster, vouched: vouched)
     privacy = rejections.closing(privacy)
     rejections.note()
-    if let isExcluded = try? isClosed && node.base.reading(node.isExcluded) { rights.setExcluded(isExcluded) }
+    successors.update(driver, hasMajority: rejections.isAdmittedByMajority)
     // No member can tell such a node the setting. Store it as private, since backups do not record that it is unknown.
     if node.isMistakenForFounder { privacy = privacy.turned(private: true) }
-    if remembered.privacy == nil { remembered = node.identity }
+    if isPrivacyUnknown { isPrivacyUnknown = !privacy.isPrivate && node.isPrivacyUnknown && !seesPublicDatabase }
+    if let isExcluded = try? isClosed && node.base.reading(node.isExcluded) { rights.setExcluded(isExcluded) }
     // The list of members is whole only in a node that has its log, and has read the cards.
     let isPartial = node.base.isRecovering || roster.servers.isEmpty && roster.removed.isEmpty
     let members = isPartial ? remembered.members : roster.servers
-    if remembered.privacy != nil || !roster.cards.isEmpty,
-      (privacy, members) != (remembered.privacy, remembered.members),
+    if !isPrivacyUnknown, (privacy, members) != (remembered.privacy, remembered.members),
       (try? node.saveIdentity(privacy, members: members)) != nil
     {
       (remembered.privacy, remembered.members) = (privacy, members)
@@ -155,6 +165,17 @@ package final class ConnectionGate {
     rights.setPrivacy(refusesCallers ? .private : privacy)
     // `registry-admin privacy` waits for the next card.
     if exchange(&driver.cards.contact.privacy, with: privacy) != privacy { driver.cards.renewSoon() }
-    if (try? node.privacy()) != privacy, !node.store.isWrittenByOthers { try? node.adopt(privacy) }
+    driver.cards.isPrivacyUnknown = isPrivacyUnknown
+    guard !isPrivacyUnknown, (try? node.privacy()) != privacy || node.awaitsPrivacy else { return }
+    if !node.store.isWrittenByOthers { try? node.adopt(privacy) }
+  }
+
+  /// Whether a peer shows that the database is public: by its card, or by serving the log of a member without cards, as
+  /// a JavaScript node does for everybody. A node without data waits, since it cannot tell members from strangers yet.
+  private var seesPublicDatabase: Bool {
+    guard driver.node.base.info.members > 0, let peers = driver.peers else { return false }
+    return driver.cards.hearsOfPublicDatabase
+      || !driver.node.base.isRecovering
+        && roster.cardless.contains { peers.plainHolders(of: $0).contains(where: \.isSource) }
   }
 }

@@ -36,7 +36,7 @@ struct Rejections {
 
   /// Whether the node can still get its writes signed. A member that was offline may have missed that the node was added
   /// again. Fewer peers prove nothing, since members that were removed together still admit each other.
-  private var isAdmittedByMajority: Bool {
+  var isAdmittedByMajority: Bool {
     let (indexers, admitters) = (driver.node.base.activeIndexers, driver.cards.admitters)
     let count = indexers.count { key in
       key == driver.node.localKey || driver.card(of: key).map { admitters.contains($0.server) } == true
