@@ -111,9 +111,8 @@ package final class ReplicaManager {
   // MARK: Events
 
   private func wake(at time: UInt64?) {
-    guard let time = time.map({ max($0, lastTick + sharing.settings.paceMilliseconds) }),
-      time < nextDeadline ?? .max
-    else { return }
+    let beat = Beat(milliseconds: sharing.settings.paceMilliseconds)
+    guard let time = time.map({ beat.first(from: max($0, lastTick + 1)) }), time < nextDeadline ?? .max else { return }
     nextDeadline = time
     onWake()
   }

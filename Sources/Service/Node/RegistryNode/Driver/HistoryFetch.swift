@@ -66,7 +66,7 @@ final class HistoryFetch {
     defer { replicator.flush() }
     let total = replicator.coreReplicators.reduce(UInt64(0)) { $0 &+ $1.log.length }
     let isIdle = exchange(&totalLength, with: total) == total
-    nextDeadline = now + (isIdle ? Self.pauseMilliseconds.idle : Self.pauseMilliseconds.busy)
+    pause(isIdle ? Self.pauseMilliseconds.idle : Self.pauseMilliseconds.busy, at: now)
     // Errors only postpone the work: the node reports a failing store where it matters.
     if gaps.isEmpty || startsOver && source?.portion == nil, (try? beginRound()) != true { return rest(at: now) }
     let hasRoom = node.directory.map(Room.isAmple) != false
@@ -77,9 +77,13 @@ final class HistoryFetch {
     // A peer that is slow or cut off may not answer for many seconds, so the pauses grow with the wait.
     if let source, isIdle, !source.knowsHolders || source.portion != nil {
       let waited = now - min(now, source.time)
-      nextDeadline = now + min(max(Self.pauseMilliseconds.idle, waited / 8), Self.pauseMilliseconds.busy)
+      pause(min(max(Self.pauseMilliseconds.idle, waited / 8), Self.pauseMilliseconds.busy), at: now)
     }
     if gaps.isEmpty { endRound(hasRoom: hasRoom, at: now) }
+  }
+
+  private func pause(_ milliseconds: UInt64, at now: UInt64) {
+    nextDeadline = Beat(milliseconds: Self.pauseMilliseconds.idle).last(upTo: now + milliseconds)
   }
 
   // MARK: Rounds
