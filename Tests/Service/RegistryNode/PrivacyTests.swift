@@ -2,6 +2,11 @@ import RegistryNode
 import Testing
 
 @Suite struct PrivacyTests {
+  @Test func aRepeatedClosingOutweighsAnOpeningThatHasNotArrived() {
+    #expect(Privacy.private.closedAnew.isPrivate && Privacy.private.closedAnew > Privacy.private.turned(private: false))
+    #expect(Privacy.public.closedAnew == Privacy.public.turned(private: true))
+  }
+
   @Test(arguments: [0, 2, 4_094, 4_098] as [UInt32]) func noCountOfAnEarlierReleaseIsAChoice(count: UInt32) {
     let old = Privacy(changeCount: count)
     #expect(old.isUnchosen && !old.isChosenPublic && !old.isPrivate)

@@ -56,8 +56,8 @@ import Testing
       """
       \(withDHT ? "dht-node run 2>dht.log & await grep ^listening dht.log; export HYPERTOOLS_DHT=127.0.0.1" : "")
       window one; first=$!
+      for store in two three; do window $store --bootstrap $(key one baseKey); done
       for store in two three; do
-        window $store --bootstrap $(key one baseKey)
         await grep 'waits to be admitted by' $store.log
         key $store viewLength
         stop $first
