@@ -204,7 +204,7 @@ let package = Package(
     library("Service/Web/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
     library("Service/Client/TypedRecords", ["RegistryClient"]),
     library("Service/Node/DatabaseNode", ["NodeAdmin", "NodeServer", "TypedRecords"]),
-    library("Service/Web/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
+    library("Service/Web/HubProtocol", ["CLZ4", "CZstd", "Definitions", "Hyperdrive"]),
     library(
       "Service/Client/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
     .target(

@@ -1,12 +1,16 @@
 import ByteCoding
 import HypercoreCrypto
 
-/// Recognises the files that hold keys, tokens or passwords, by their names or by their contents.
+/// Recognises the files that hold keys, tokens or passwords, by their names or by their contents. ``StoredData``
+/// adds the files of stores and backups.
 ///
 /// A file that is taken for a secret is missing from its model, so each sign must be one that weights, configurations
 /// and data sets do not have. That is why a name such as `*.key` or `tokens` is no sign, and neither are 64 hex digits.
 package enum KnownSecret {
-  /// Larger files are judged by their names alone.
+  /// Gives the size of a file and its first bytes, of which `limit` are enough; nil if the file cannot be looked into.
+  package typealias Content = (_ limit: Int) throws -> (byteCount: UInt64, bytes: [UInt8])?
+
+  /// A larger file is not taken for a key or a token.
   package static let maximumByteCount: UInt64 = 16 << 10
 
   private static let names: Set = [
@@ -28,7 +32,13 @@ package enum KnownSecret {
       || name.hasSuffix(".env") && !exampleEndings.contains(where: ("." + name.dropLast(4)).hasSuffix)
   }
 
-  package static func isContent(_ bytes: [UInt8]) -> Bool {
+  static func isContent(_ content: Content) throws -> Bool {
+    guard let start = try content(Int(maximumByteCount)) else { return false }
+    if start.byteCount <= maximumByteCount, isKeyOrToken(start.bytes) { return true }
+    return try StoredData.isContent { try $0 <= maximumByteCount ? start : content($0) }
+  }
+
+  private static func isKeyOrToken(_ bytes: [UInt8]) -> Bool {
     let text = bytes.dropFirst(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0).trimmed { $0 <= 32 }
     return KeyPair(secretKey: bytes) != nil || isIdentity(text) || isPrivateKey(text) || isTokenFile(text)
   }

@@ -4,7 +4,7 @@
 /// | file | verdict | is published if |
 /// |---|---|---|
 /// | a cache that a `.gitignore` names | `cache` | the user includes the cache, or the file in it |
-/// | a ``KnownSecret`` | `secret` | the user, or a `!` line, asks for the file itself, with a pattern that is no catch-all |
+/// | a ``KnownSecret``, or ``StoredData`` | `secret` | the user, or a `!` line, asks for the file itself, with a pattern that is no catch-all |
 /// | any other that a `.gitignore` names | `ignored` | the user includes the file, or a folder that contains it |
 ///
 /// So whoever includes an ignored folder for its weights does not publish the `.env` beside them.
@@ -27,6 +27,8 @@ package struct PublicationFilter {
   private static let cacheEndings = [".pyc", ".pyo", ".egg-info"]
 
   package var gitIgnore: GitIgnore
+  /// Whether a folder is a store or a repository of snapshots.
+  package var isDataFolder: ([String]) throws -> Bool = { _ in false }
   private let inclusion: (_ path: [String], _ isFolder: Bool) -> Inclusion
 
   package init(
@@ -36,8 +38,7 @@ package struct PublicationFilter {
     (self.gitIgnore, self.inclusion) = (gitIgnore, inclusion)
   }
 
-  /// - Parameter content: gives the file's bytes; nil if there are more than ``KnownSecret/maximumByteCount``.
-  package func verdict(onFile path: [String], content: () throws -> [UInt8]?) rethrows -> Verdict {
+  package func verdict(onFile path: [String], content: KnownSecret.Content) throws -> Verdict {
     if let depth = cacheDepth(of: path, isFolder: false) { return .cache(depth: depth) }
     if try isSecret(path, content: content) { return .secret }
     guard let depth = gitIgnore.ignoredDepth(of: path), !isIncluded(path, from: 1, isFolder: false) else {
@@ -47,8 +48,10 @@ package struct PublicationFilter {
   }
 
   /// Whether a file is a secret that nobody has asked for.
-  package func isSecret(_ path: [String], content: () throws -> [UInt8]?) rethrows -> Bool {
-    try (KnownSecret.isName(path) || content().map(KnownSecret.isContent) == true)
+  package func isSecret(_ path: [String], content: KnownSecret.Content) throws -> Bool {
+    try
+      (KnownSecret.isName(path) || StoredData.possibleOwners(of: path).contains(where: isDataFolder)
+      || KnownSecret.isContent(content))
       && inclusion(path, false) != .byName && !gitIgnore.asksFor(path)
   }
 

@@ -1,6 +1,7 @@
 import ByteCoding
 import HTTP
 import HubProtocol
+import Hyperdrive
 import JSON
 import Models
 import Registry
@@ -237,19 +238,29 @@ struct CommitHandler {
     among files: [(path: String, source: DriveUpdate.Source)], of name: String, gitIgnore: DriveUpdate.Source?
   ) throws -> LeftOutSecrets {
     var readers: [ModelVersion.Pin: VersionFiles] = [:]
-    func bytes(_ source: DriveUpdate.Source) throws -> [UInt8] {
+    func bytes(_ source: DriveUpdate.Source, atMost limit: Int = .max) throws -> [UInt8] {
       switch source {
-      case .upload(let item): return try item.bytes()
+      case .upload(let item): return try item.bytes(atMost: limit)
       case .version(let file, let version):
         let reader = readers[version.list] ?? VersionFiles(version, readerPool)
         readers[version.list] = reader
         return try file.kind == .link ? [] : reader.bytes(of: file)
       }
     }
+    func start(of source: DriveUpdate.Source, _ limit: Int) throws -> (byteCount: UInt64, bytes: [UInt8])? {
+      // A large file of an existing version may be only at a peer, or at the upstream hub.
+      if case .version = source, source.byteCount > KnownSecret.maximumByteCount { return nil }
+      return try source.byteCount == 0 ? nil : (source.byteCount, bytes(source, atMost: limit))
+    }
+    let shown = try files.compactMap { path, source in
+      try StoredData.folder(shownBy: PathPattern.names(path)) { try start(of: source, $0) }
+    }
+    let dataFolders = uploads.dataFolders.all(adding: shown, in: name, from: request.sender)
     func secrets(_ filter: PublicationFilter) throws -> LeftOutSecrets {
-      var secrets = LeftOutSecrets(of: name)
+      var (secrets, filter) = (LeftOutSecrets(of: name), filter)
+      filter.isDataFolder = dataFolders.contains
       for (path, source) in files {
-        _ = try secrets.leavesOut(path, byteCount: source.byteCount, filter) { try bytes(source) }
+        _ = try secrets.leavesOut(path, filter) { try start(of: source, $0) }
       }
       return secrets
     }

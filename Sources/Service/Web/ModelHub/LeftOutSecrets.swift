@@ -22,14 +22,8 @@ struct LeftOutSecrets {
   }
 
   /// Whether a file stays out.
-  ///
-  /// - Parameter content: gives the file's bytes, or the first of them.
-  mutating func leavesOut(
-    _ path: String, byteCount: UInt64, _ filter: PublicationFilter, content: () throws -> [UInt8]?
-  ) rethrows -> Bool {
-    let isSecret = try filter.isSecret(PathPattern.names(path)) {
-      try 1...KnownSecret.maximumByteCount ~= byteCount ? content() : nil
-    }
+  mutating func leavesOut(_ path: String, _ filter: PublicationFilter, content: KnownSecret.Content) throws -> Bool {
+    let isSecret = try filter.isSecret(PathPattern.names(path), content: content)
     if isSecret { paths.append(path) }
     return isSecret
   }

@@ -34,17 +34,21 @@ struct UploadHandler {
     }
     let present = Dictionary(listing.files.map { (ExactText($0.path), $0) }) { first, _ in first }
     let (sent, stored) = (body["gitIgnore"]?.string.map { Array($0.utf8) }, present[GitIgnore.fileName])
-    let filter = try LeftOutSecrets.filter(byteCount: sent.map { UInt64($0.count) } ?? stored?.byteCount ?? 0) {
+    var filter = try LeftOutSecrets.filter(byteCount: sent.map { UInt64($0.count) } ?? stored?.byteCount ?? 0) {
       try sent ?? stored.map(VersionFiles(listing.version, readerPool).bytes) ?? []
     }
+    let shown = try files.compactMap { file -> [String]? in
+      guard let path = file["path"]?.string, path.utf8.count <= 1_024 else { return nil }
+      return try StoredData.folder(shownBy: PathPattern.names(path)) { _ in Self.sample(of: file) }
+    }
+    filter.isDataFolder = uploads.dataFolders.all(adding: shown, in: name, from: request.sender).contains
     var secrets = LeftOutSecrets(of: name)
     var (sizes, largeSizes) = ([UInt64](), [UInt64]())
     let answers = try files.map { file -> JSON in
       let (path, size) = (file["path"]?.string ?? "", min(file["size"]?.unsigned ?? 0, 1 << 50))
-      func sample() -> [UInt8]? { file["sample"]?.string.flatMap(Base64.decode) }
       // Clients leave it to the server to apply their `.gitignore`.
       if path.utf8.count <= 1_024,
-        secrets.leavesOut(path, byteCount: size, filter, content: sample)
+        try secrets.leavesOut(path, filter, content: { _ in Self.sample(of: file) })
           || filter.gitIgnore.ignoredDepth(of: PathPattern.names(path)) != nil
       {
         return ["path": .string(path), "uploadMode": "regular", "shouldIgnore": true]
@@ -84,6 +88,10 @@ struct UploadHandler {
       request.warn(warnings.joined(separator: ". "))
     }
     request.answer(["files": .array(answers)])
+  }
+
+  private static func sample(of file: JSON) -> (byteCount: UInt64, bytes: [UInt8])? {
+    file["sample"]?.string.flatMap(Base64.decode).map { (file["size"]?.unsigned ?? 0, $0) }
   }
 
   /// Records that a coming commit will copy contents from the model `name`, and reports those that it lacks.

@@ -61,11 +61,11 @@ final class Uploads: Sendable {
     /// Whether the item has been consumed: a content by a commit, or a xorb by a shard.
     var isUsed = false
 
-    /// Reads a whole content into memory.
-    func bytes() throws -> [UInt8] {
+    /// Reads a content into memory, or its first bytes.
+    func bytes(atMost limit: Int = .max) throws -> [UInt8] {
       let input = try file.open()
       defer { try? input.close() }
-      return try StoreError.telling("read", file.path) { try input.bytes(Int(byteCount)) }
+      return try StoreError.telling("read", file.path) { try input.bytes(min(limit, Int(byteCount))) }
     }
   }
 
@@ -77,6 +77,7 @@ final class Uploads: Sendable {
   private static let leastByteCount: UInt64 = 64 << 10
   private static let itemCount = 100_000
 
+  let dataFolders = SeenDataFolders(lifetime: lifetime.unused)
   private let store: String
   private let limit: UInt64
   private let space: @Sendable () -> StoreSpace

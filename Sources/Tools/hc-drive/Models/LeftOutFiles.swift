@@ -7,8 +7,8 @@ import ToolKit
 
 /// Applies the ``PublicationFilter`` to a folder or a drive, and remembers what the user has to be told.
 final class LeftOutFiles {
-  /// Gives the bytes of a file; nil if there is no such file, or if it has more than `limit` bytes.
-  private typealias Reader = (_ file: DrivePath, _ limit: UInt64) throws -> [UInt8]?
+  /// Gives the size of a file and its first bytes, of which `limit` are enough; nil if there is no such file.
+  private typealias Reader = (_ file: DrivePath, _ limit: Int) throws -> (byteCount: UInt64, bytes: [UInt8])?
 
   private let read: Reader
   private var filter: PublicationFilter
@@ -21,6 +21,11 @@ final class LeftOutFiles {
 
   private init(_ exclusions: Exclusions, read: @escaping Reader) {
     (filter, self.read) = (PublicationFilter(inclusion: exclusions.inclusion), read)
+    filter.isDataFolder = { folder in
+      try StoredData.isDataFolder(folder) { names, limit in
+        try read(names.reduce(DrivePath.root) { $0.appending($1.utf8) }, limit)
+      }
+    }
   }
 
   /// - Parameter followsLinks: whether a link stands for the file that it points to.
@@ -33,19 +38,25 @@ final class LeftOutFiles {
         if [ENOENT, ENOTDIR, ELOOP].contains(errno) { return nil }
         throw ToolError.system("cannot read \(path)", errno)
       }
-      guard status.isRegular, status.st_size > 0, status.st_size <= limit else { return nil }
+      // Closing the database of an open store would drop the locks that SQLite holds on it.
+      let mayBeOpen =
+        file.nameText.hasPrefix(StoredData.databaseName) && OutputGuard.isStore(folder + file.folder.description)
+      guard status.isRegular, !mayBeOpen else { return nil }
+      let (byteCount, count) = (UInt64(status.st_size), min(limit, status.st_size))
+      if count == 0 { return (byteCount, []) }
       do {
         let reader = try FileReader(file.relative, in: root, followsLink: follows)
-        return try attempt("cannot read \(path)") { try reader.descriptor.bytes(status.st_size) }
+        return try attempt("cannot read \(path)") { try (byteCount, reader.descriptor.bytes(count)) }
       } catch is VanishedFile { return nil }
     }
   }
 
   convenience init(in drive: Drive, _ exclusions: Exclusions) {
     self.init(exclusions) { file, limit in
-      guard let content = try drive.file(file)?.content, try content.byteCount() <= limit, try content.isStored()
+      guard let content = try drive.file(file)?.content, case let byteCount = try content.byteCount(),
+        byteCount <= limit, try content.isStored()
       else { return nil }
-      return try content.bytes()
+      return try (byteCount, content.bytes())
     }
   }
 
@@ -60,7 +71,7 @@ final class LeftOutFiles {
 
   @discardableResult
   func verdict(on file: DrivePath) throws -> PublicationFilter.Verdict {
-    let verdict = try filter(for: file).verdict(onFile: file.names) { try read(file, KnownSecret.maximumByteCount) }
+    let verdict = try filter(for: file).verdict(onFile: file.names) { try read(file, $0) }
     switch verdict {
     case .publish: break
     case .secret: secrets.append(file)
@@ -72,7 +83,7 @@ final class LeftOutFiles {
 
   /// Whether a file is a secret that nobody has asked for, in a cache or elsewhere.
   func isSecret(_ file: DrivePath) throws -> Bool {
-    guard try filter(for: file).isSecret(file.names, content: { try read(file, KnownSecret.maximumByteCount) }) else {
+    guard try filter(for: file).isSecret(file.names, content: { try read(file, $0) }) else {
       return false
     }
     secrets.append(file)
@@ -83,7 +94,7 @@ final class LeftOutFiles {
   private func filter(for path: DrivePath) throws -> PublicationFilter {
     var folder = path.folder
     while !visited.contains(folder) {
-      if let text = try read(folder.appending(GitIgnore.fileName.utf8), .max) {
+      if let text = try read(folder.appending(GitIgnore.fileName.utf8), .max)?.bytes {
         filter.gitIgnore.add(text, in: folder.names)
       }
       visited.insert(folder)
