@@ -19,6 +19,11 @@ struct KnownAccess {
 
   var isUnchosen: Bool { privacy?.isUnchosen == true }
 
+  var isPrivate: Bool { privacy?.isPrivate == true }
+  var isPublic: Bool { privacy?.isPrivate == false }
+  /// Nil while the node does not know the setting.
+  var word: String? { privacy.map { $0.isPrivate ? "private" : "public" } }
+
   var text: String {
     guard let privacy else { return "closed until the node has heard from a member" }
     if privacy.isPrivate { return "private (only members and callers with a permission)" }
@@ -42,7 +47,7 @@ struct KnownAccess {
 
   /// A service passes `--public` at each start, so the option must neither fail nor undo a later choice.
   func warnOfIgnoredPublic() {
-    guard privacy?.isPrivate == true else { return }
+    guard isPrivate else { return }
     Messages.warning("--public is ignored, because the database already exists and is private")
     Messages.hint("\(here: "registry-admin privacy public") makes the database public")
   }

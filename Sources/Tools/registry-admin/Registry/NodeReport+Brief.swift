@@ -126,7 +126,7 @@ extension NodeReport {
 
   private var databaseText: String {
     guard schema.definition != nil else { return "not known yet" }
-    var parts = [schema.own?.title ?? "registry", status.isPrivate ? "private" : "public"]
+    var parts = [schema.own?.title ?? "registry", access.word ?? "closed until a member is heard of"]
     if schema.hasEntries {
       parts.append(entries.map { counted($0, "entry", "entries") } ?? "blocks of the view are missing")
     }

@@ -112,7 +112,7 @@ struct NodeReport {
     }
   }
 
-  var refusedPeers: [RefusedPeer] { status.isPrivate ? status.live?.refusedPeers ?? [] : [] }
+  var refusedPeers: [RefusedPeer] { access.isPublic ? [] : status.live?.refusedPeers ?? [] }
 
   var system: AutobaseStatus.View? { base.views.last }
 
@@ -164,7 +164,7 @@ struct NodeReport {
         .array(
           live.peers.map { ["peer": .string($0.name), "connected": .bool($0.isConnected), "state": .string($0.state)] })
       } ?? .null
-    object["private"] = .bool(status.isPrivate)
+    object["private"] = access.json
     object["openDoors"] = .array(openDoors.map { .string(options.text($0)) })
     object["listening"] = status.live == nil ? .null : .array(listening.map { .string($0) })
     object["http"] = http.map { .string($0) } ?? .null

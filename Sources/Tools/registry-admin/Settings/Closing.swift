@@ -21,17 +21,23 @@ struct Closing {
     let (own, plain) = (try node.privacy(), try node.membersIgnoringPrivacy(live))
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key)).subtracting(plain)
     let nodes = try live?.nodes ?? members.map { LiveStatus.Node(key: $0, card: try node.card(of: $0)) }
-    let open = try nodes.filter { other in
+    let unconfirmed = try nodes.filter { other in
       // A stopped node has the setting when it starts.
       if other.key == node.localKey { return isRunning && (live?.nodes == nil || other.isPrivate != true) }
       guard members.contains(other.key) else { return other.isPrivate == false }
       // A member that was private before may have turned public since, and only a stored card has the change count.
       return try other.presence != .up || node.card(of: other.key)?.contact?.privacy != own
     }
+    // A member that went down while it was private is closed. But a member that this node has not heard of since its own
+    // start may be running elsewhere, and may have become public, so that member does not count for the majority.
+    let downAndPrivate = unconfirmed.filter { $0.presence == .silent && $0.isPrivate == true }
+    let seenToClose = Set(downAndPrivate.filter { $0.silence != nil }.map(\.key))
     let indexers = node.base.activeIndexers.filter(members.contains)
-    let closedCount = indexers.count { key in !open.contains { $0.key == key } }
-    (privacy, self.isRunning, self.open, self.members) = (own, isRunning, open, members)
+    let closedCount = indexers.count { key in seenToClose.contains(key) || !unconfirmed.contains { $0.key == key } }
     hasMajority = indexers.isEmpty || closedCount > indexers.count / 2
+    let closed = hasMajority ? Set(downAndPrivate.map(\.key)) : seenToClose
+    open = unconfirmed.filter { !closed.contains($0.key) }
+    (privacy, self.isRunning, self.members) = (own, isRunning, members)
   }
 
   /// Waits until all nodes that are up have closed, or the time is over.
@@ -67,8 +73,12 @@ struct Closing {
     }
     guard !late.isEmpty else { return }
     guard hasMajority, late.allSatisfy({ $0.presence == .silent }) else {
+      let doubt =
+        late.allSatisfy { $0.isPrivate == true }
+        ? "have not confirmed it; they were private when this node last heard of them"
+        : "may still let anyone read the database"
       throw ToolError(
-        .temporary, "the setting is stored, but these members may still let anyone read the database: \(names(late))",
+        .temporary, "the setting is stored, but these members \(doubt): \(names(late))",
         hint: isRunning
           ? "run this command again when \(here: "registry-admin status") shows them as up, or run it at each of them"
           : "no node is running on this store: start it and run this command again, or run it at a member that is up")

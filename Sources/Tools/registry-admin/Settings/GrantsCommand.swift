@@ -55,7 +55,7 @@ struct GrantsCommand: AuditedCommand {
     if !change.options.json, !rows.isEmpty { try table.write(to: output) }
     try output.flush()
     change.warn(ofPrefixes: prefixes)
-    if rows.contains(where: \.1.isLimited), try !change.read({ try $0.privacy().isPrivate }) {
+    if rows.contains(where: \.1.isLimited), try change.read(KnownAccess.init).isPublic {
       Messages.warning("the registry is public, so anybody can read everything, despite the limits of these grants")
     }
     // A terminal gets the brief form, which is no promise to scripts.

@@ -45,26 +45,27 @@ struct PrivacyCommand: AuditedCommand {
       }
     }
     let closing = try choice == .private ? Closing.awaited(by: change) : nil
-    let (isPrivate, plain) = try change.read { node in
+    let (access, plain) = try change.read { node in
       let nodes = try KnownNodes(node, nil)
       let plain = (try? node.membersIgnoringPrivacy(nil)) ?? []
-      return (try node.privacy().isPrivate, plain.map { nodes.beside(options.text($0)) })
+      return (try KnownAccess(node), plain.map { nodes.beside(options.text($0)) })
     }
-    if isPrivate, !plain.isEmpty {
+    if access.isPrivate, !plain.isEmpty {
       Messages.warning(
         "the following members might still let anyone read the database, because "
           + "they may run JavaScript, which ignores the privacy setting: " + plain.joined(separator: ", "))
     }
     let output = Output.standard()
     if options.json {
-      var object = JSONObject([("private", .bool(isPrivate))])
+      var object = JSONObject([("private", access.json)])
       object["unconfirmed"] = closing?.json(options)
       try output.line(.object(object))
       try output.flush()
     }
     try closing?.require(options)
-    if !options.json { try output.line(isPrivate ? "private" : "public") }
+    if !options.json { try output.line(access.word ?? "unknown") }
     try output.flush()
+    if access.word == nil, !options.json { Messages.note("the database is \(access.text)") }
   }
 
   /// A node that is no member has no say in the setting. Only while such a node cannot tell the setting, its operator may

@@ -58,7 +58,7 @@ extension NodeStatus {
     object["clusterBackup"] = clusterBackup?.json
     conflicts.add(to: &object)
     object["grantExpiries"] = .array(grantExpiries.map(\.json))
-    object["private"] = .bool(isPrivate)
+    object["private"] = privacy.map { .bool($0.isPrivate) } ?? .null
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
     object["problems"] = .array(problems.map { $0.problemJSON(name) })

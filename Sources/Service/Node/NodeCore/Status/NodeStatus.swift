@@ -21,7 +21,9 @@ public struct NodeStatus: Sendable {
   package let members: [(key: Fixed32, member: Member)]
   /// Which members are silent, and whether the others can still decide. Only a running node knows.
   package private(set) var memberProblems: [NodeWait] = []
-  package let isPrivate: Bool
+  /// Nil while the node does not know the setting.
+  package let privacy: Privacy?
+  package var isPrivate: Bool { privacy?.isPrivate == true }
   package private(set) var clusterBackup: ClusterBackupStatus?
   package let conflicts: ConflictCounts
   /// Empty while the blocks with the grants are missing.
@@ -42,7 +44,7 @@ public struct NodeStatus: Sendable {
     }
     base = try node.base.status()
     logs = try Log.all(node, base, live)
-    (self.live, isPrivate) = (live, try node.privacy().isPrivate)
+    (self.live, privacy) = (live, try node.knownPrivacy())
     conflicts = node.directory.map { ConflictCounts(in: $0) } ?? ConflictCounts()
     let now = live?.clock ?? node.store.context.clock()
     grantExpiries = (try? node.base.reading { try GrantExpiry.all(in: node.settings(), at: now) }) ?? []
