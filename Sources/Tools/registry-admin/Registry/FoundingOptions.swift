@@ -1,5 +1,6 @@
 import ArgumentParser
 import Autobase
+import Corestore
 import Glibc
 import NodeToolKit
 import RegistryNode
@@ -49,17 +50,26 @@ struct FoundingOptions: ParsableArguments {
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
   }
 
-  /// Refuses to create a private database for a node whose options expect strangers.
+  /// Refuses to create a private database for a node whose options expect strangers. Every node of `--cluster` is refused,
+  /// since the node that creates the database is chosen only later, and the other nodes would wait for that node forever.
   ///
   /// - Parameter option: the node's first option that is meant for strangers, if any.
   func checkCreation(forNodeWith option: String?) throws(ToolError) {
-    guard let option, !isPublic else { return }
+    guard let option, !isPublic, !neverCreates else { return }
     throw ToolError(
       .usage, "\(option) cannot be used to create a private database, which admits no strangers",
       hints: [
         "add --public to create a database that everybody can read",
         "or leave out \(option), and give each caller a permission with `registry-admin grant`",
-      ])
+      ] + (cluster.isGiven ? ["or add --no-create, if this node is to join a cluster that already has a database"] : [])
+    )
+  }
+
+  /// The same, unless the store has a database, or has lost a database that its peers will send back.
+  func checkCreation(in store: Corestore, forNodeWith option: String?) throws {
+    if try !RegistryNode.hasRegistry(store), try !store.hasEarlierPrimaryKey() {
+      try checkCreation(forNodeWith: option)
+    }
   }
 
   var isInvited: Bool { join != nil || joinFile != nil }

@@ -46,18 +46,16 @@ struct Setup {
     let folder = try location.resolve().path
     let isEmpty = ["/store.db", "/secrets/seed"].allSatisfy { access(folder + $0, F_OK) != 0 && errno == ENOENT }
     if needsDatabase, isEmpty { throw Self.noDatabase(in: folder) }
-    // A creation that is refused leaves no store behind. With --cluster, only the other nodes can tell whether this one creates.
-    if isEmpty, bootstrap == nil, cluster == nil { try founding.checkCreation(forNodeWith: optionForStrangers) }
+    // A creation that is refused leaves no store behind.
+    if isEmpty, bootstrap == nil { try founding.checkCreation(forNodeWith: optionForStrangers) }
     let store = try openStore()
     let isNew = try !RegistryNode.hasRegistry(store)
     // A store that has kept its secrets creates nothing: the node waits for its peers to send the database back.
     if needsDatabase, isNew, try !store.hasEarlierPrimaryKey() { throw Self.noDatabase(in: folder) }
     if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
+    if bootstrap == nil { try founding.checkCreation(in: store, forNodeWith: optionForStrangers) }
     let found = try database(of: cluster, for: store)
     bootstrap = found?.registry ?? bootstrap
-    if isNew, bootstrap == nil, try !store.hasEarlierPrimaryKey() {
-      try founding.checkCreation(forNodeWith: optionForStrangers)
-    }
     // A new database has no second history of any log.
     if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
     let node: RegistryNode

@@ -107,7 +107,12 @@ struct StartCommand: ParsableCommand {
     let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
     let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
     attempt.isJoining = command.founding.isInvited
-    if waitsForCluster { _ = try attempt.openStore() } else { try command.setUp(for: .start, in: attempt) }
+    if waitsForCluster {
+      let option = RunCommand.optionForStrangers(among: command.serverOptions)
+      try command.founding.checkCreation(in: attempt.openStore(), forNodeWith: option)
+    } else {
+      try command.setUp(for: .start, in: attempt)
+    }
 
     if let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience) {
       try saved.requireSame(as: running)
