@@ -12,18 +12,32 @@ package struct Identity: ParsableArguments {
     completion: .file())
   package var file: String?
 
+  /// The permissions of `registry-admin grant`, of which each includes the earlier ones.
+  package enum Right: String, CaseIterable, Comparable, Sendable, ExpressibleByArgument {
+    case read, write, admin
+
+    package static func < (a: Right, b: Right) -> Bool { allCases.prefix { $0 != b }.contains(a) }
+  }
+
   private static let state = Mutex<(file: String?, keyPair: KeyPair?)>((nil, nil))
+  private static let need = Mutex(Right.read)
+
+  /// Declares what the command will need. Most commands read first, and a private node already refuses that read.
+  package static func willNeed(_ right: Right) { need.withLock { $0 = right } }
 
   /// How a refused caller gets in.
-  package static func hint(toWrite writes: Bool) -> String {
-    "create a caller key with `rpc-call --make-identity FILE`, allow it with \(granting(toWrite: writes)), "
+  package static func hint(for right: Right) -> String {
+    "create a caller key with `rpc-call --make-identity FILE`, allow it with \(granting(right)), "
       + "and pass --identity FILE"
   }
 
-  /// The command that gives a key what a refused call needs. A reader is not advised to get more.
-  package static func granting(toWrite writes: Bool) -> String {
-    writes
-      ? "`registry-admin grant NAME --right write --key KEY`" : "`registry-admin grant NAME --right read --key KEY`"
+  /// The command that gives a key what a refused call and the rest of its command need. A reader is not advised to get more.
+  package static func granting(_ right: Right) -> String {
+    switch max(right, need.withLock { $0 }) {
+    case .read: "`registry-admin grant NAME --right read --key KEY`"
+    case .write: "`registry-admin grant NAME --right write --key KEY`"
+    case .admin: "`registry-admin grant NAME --right admin --key KEY`"
+    }
   }
 
   package init() {}
@@ -56,6 +70,6 @@ extension ToolError {
       .refused,
       reason.isEmpty
         ? "\(place) does not allow the caller key \(key) to write" : "\(place) refuses the caller key \(key)\(reason)",
-      hint: Identity.hint(toWrite: writes || reason.isEmpty))
+      hint: Identity.hint(for: writes || reason.isEmpty ? .write : .read))
   }
 }

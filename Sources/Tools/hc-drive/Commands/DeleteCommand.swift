@@ -3,6 +3,7 @@ import JSON
 import Models
 import Registry
 import ToolKit
+import TransportToolKit
 
 struct DeleteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -25,7 +26,7 @@ struct DeleteCommand: ParsableCommand {
   var model: String
 
   func run() throws {
-    let access = try registry.open()
+    let access = try registry.open(to: .write)
     let signed = try dryRun ? access.read(naming: ModelName.plain(model)) : access.readToChange()
     let (name, revision) = try signed.split(ModelName.plain(model))
     guard try signed.has(name) else { throw try signed.noVersions(name) }

@@ -10,6 +10,7 @@ import Registry
 import RegistryNode
 import Synchronization
 import ToolKit
+import TransportToolKit
 import Upstream
 
 struct MirrorCommand: ParsableCommand {
@@ -71,7 +72,7 @@ struct MirrorCommand: ParsableCommand {
   }
 
   private func mirror(from hub: Upstream) throws {
-    var access = try registry.open()
+    var access = try registry.open(to: .write)
     let first = try access.readToChange()
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
@@ -146,7 +147,7 @@ struct MirrorCommand: ParsableCommand {
         return try report(name, outcome, snapshot, fetched: fetched)
       } catch is Overtaken {
         // A connection offers only one state of the store.
-        access = try registry.open()
+        access = try registry.open(to: .write)
       }
     }
     throw ModelFailure.alwaysOvertaken

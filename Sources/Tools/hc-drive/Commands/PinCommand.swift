@@ -33,7 +33,7 @@ struct PinCommand: ParsableCommand {
   func run() throws {
     let nodes = try registry.peers.remoteNodes(as: registry.location)
     let (access, signed) = try registry.peers.asking(nodes) { nodes in
-      let access = try registry.open(peersAreNodes: false, over: nodes)
+      let access = try registry.open(to: .write, peersAreNodes: false, over: nodes)
       return (access, try access.readToChange())
     }
     let name = try signed.has(name) ? name : ModelName.plain(name)

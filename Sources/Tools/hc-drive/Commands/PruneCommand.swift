@@ -4,6 +4,7 @@ import JSON
 import Models
 import Registry
 import ToolKit
+import TransportToolKit
 
 struct PruneCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -38,7 +39,7 @@ struct PruneCommand: ParsableCommand {
 
   func run() throws {
     if let text = age?.doubt(asAgeOf: "--older-than") { Messages.warning(text) }
-    let (access, name) = (try registry.open(), ModelName.plain(model))
+    let (access, name) = (try registry.open(to: .write), ModelName.plain(model))
     let signed = try dryRun ? access.readFresh() : access.readToChange()
     guard try signed.notes.has(name) else { throw try signed.noVersions(name) }
     let (history, named) = (try signed.history(of: name), Set(try signed.notes.refs(of: name).map(\.id)))

@@ -11,6 +11,7 @@ import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
+import TransportToolKit
 
 struct PublishCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -36,7 +37,7 @@ struct PublishCommand: ParsableCommand {
 
   func run() throws {
     try FolderSource.check(folder, hint: "give the folder first, then the name of the model")
-    let access = try registry.open()
+    let access = try registry.open(to: .write)
     let before = try access.readToChange()
     let publisher = try version.publisher(of: name, access, seen: before)
     let former = try formerDrive(before)

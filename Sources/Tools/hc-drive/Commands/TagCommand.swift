@@ -3,6 +3,7 @@ import Models
 import Registry
 import RegistryNode
 import ToolKit
+import TransportToolKit
 
 struct TagCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -48,7 +49,7 @@ struct TagCommand: ParsableCommand {
   }
 
   func run() throws {
-    let (access, name) = (try registry.open(), ModelName.plain(model))
+    let (access, name) = (try registry.open(to: .write), ModelName.plain(model))
     try access.catchUp()
     var (target, hasTried, isHeld) = (VersionID?.none, false, false)
     try access.retrying { signed -> Void? in

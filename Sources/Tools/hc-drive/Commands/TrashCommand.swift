@@ -6,6 +6,7 @@ import Models
 import Registry
 import RegistryNode
 import ToolKit
+import TransportToolKit
 
 struct TrashCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -27,7 +28,7 @@ struct TrashCommand: ParsableCommand {
   var model: String?
 
   func run() throws {
-    let access = try registry.open()
+    let access = try registry.open(to: empties ? .write : .read)
     let signed = try empties ? access.readToChange() : access.readFresh()
     let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? TrashOwners(signed.notes).deletions()
     signed.warnIfBehind()
@@ -79,7 +80,7 @@ struct UndeleteCommand: ParsableCommand {
   var model: String
 
   func run() throws {
-    let access = try registry.open()
+    let access = try registry.open(to: .write)
     let signed = try access.readToChange()
     let all = try signed.requireTrash(ModelName.plain(model), evenIfTaken: true)
     let undeletion: Undeletion

@@ -4,6 +4,7 @@ import Models
 import Registry
 import RegistryNode
 import ToolKit
+import TransportToolKit
 
 struct VersionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -23,7 +24,7 @@ struct VersionsCommand: ParsableCommand {
   }
 
   func run() throws {
-    let access = try registry.open()
+    let access = try registry.open(to: .read)
     let signed = try access.read(naming: ModelName.plain(model))
     let (name, revision) = try signed.split(ModelName.plain(model))
     let chosen = try revision.map { try signed.id(of: name, $0) }

@@ -13,8 +13,13 @@ struct RegistryOptions: ParsableArguments {
 
   /// Nodes on the command line come first, then the node of the store, then the servers of the settings.
   ///
-  /// - Parameter peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
-  func open(peersAreNodes: Bool = true, over nodes: RemoteNodes? = nil) throws -> RegistryAccess {
+  /// - Parameters:
+  ///   - right: what the command needs, for the advice to a caller that a node refuses.
+  ///   - peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
+  func open(
+    to right: Identity.Right, peersAreNodes: Bool = true, over nodes: RemoteNodes? = nil
+  ) throws -> RegistryAccess {
+    Identity.willNeed(right)
     let (member, nodes) = (try StoreMember(location), try nodes ?? peers.remoteNodes())
     if let remote = try peers.remote(member, over: nodes) {
       return RegistryAccess(.remote(try nodes.client(remote.servers(readsView: true)), nodes, proven: remote))

@@ -13,7 +13,11 @@ struct NodesCommand: ParsableCommand {
   @OptionGroup var registry: BaseOptions
   @OptionGroup var peers: PeerOptions
 
+  @Option(help: ArgumentHelp("The permission that a refused caller is advised to get.", visibility: .hidden))
+  var neededRight = Identity.Right.read
+
   func run() throws {
+    Identity.willNeed(neededRight)
     guard let name = registry.name else { throw ToolError(.usage, "give the base key of the database with --base") }
     let registry = try RemoteRegistry(name, peers.fetching.options(nil, isPast: false))
     let output = Output.standard()

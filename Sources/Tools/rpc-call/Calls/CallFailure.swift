@@ -85,20 +85,23 @@ extension CallFailure {
           + "`registry-admin restore --store NEW --new-cluster BACKUP`",
       ]
     }
-    if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
-      let (key, writes) = (KeyIdentifier.encode(settings.identity.publicKey), RegistryMethod.writes(settings.method))
-      hints = [
-        settings.hasKeptIdentity
-          ? "this caller's key is \(key); ask the server's operator to give that key "
-            + "permission, for example with \(Identity.granting(toWrite: writes))"
-          : settings.isOfStore
-            ? "rpc-call is using the local store's caller key, which is allowed only to read and "
-              + "write records; to change the members, use `registry-admin`"
-            : "this caller's key is \(key), but it is temporary: each run uses a new key; "
-              + Identity.hint(toWrite: writes)
-      ]
-    }
+    if let hint = permissionHint(settings) { hints = [hint] }
     return ToolError(status, text, hints: hints)
+  }
+
+  /// How the caller gets the permission that it lacks; nil for other failures.
+  func permissionHint(_ settings: CallSettings) -> String? {
+    guard status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" else { return nil }
+    let (key, right) = (KeyIdentifier.encode(settings.identity.publicKey), Identity.Right(toCall: settings.method))
+    if settings.hasKeptIdentity {
+      return "this caller's key is \(key); ask the server's operator to give that key "
+        + "permission, for example with \(Identity.granting(right))"
+    }
+    if settings.isOfStore {
+      return "rpc-call is using the local store's caller key, which is allowed only to read and "
+        + "write records; to change the members, use `registry-admin`"
+    }
+    return "this caller's key is \(key), but it is temporary: each run uses a new key; " + Identity.hint(for: right)
   }
 
   var members: [(String, JSON)] {

@@ -8,13 +8,15 @@ import TransportToolKit
 enum NodeSearch {
   /// Ends the process with the status of that command if it fails, since it has said why.
   static func run(
-    _ registry: BaseOptions, _ servers: [ServerArgument], _ dht: DHTOptions, timeoutMilliseconds: Int64
+    _ registry: BaseOptions, _ servers: [ServerArgument], _ dht: DHTOptions, toCall method: String,
+    timeoutMilliseconds: Int64
   ) throws -> [ServerArgument] {
     var words = [System.sibling("hdb-view") ?? "hdb-view", "nodes", "--timeout", "\(timeoutMilliseconds)ms"]
     words += Messages.arguments + servers.flatMap { ["--peer", $0.peer.lacksKey ? "\($0.address)" : "\($0)"] }
     for (option, key) in [("--base", registry.base), ("--system", registry.system)] {
       if let key { words += [option, "\(key.key)"] }
     }
+    words += ["--needed-right", Identity.Right(toCall: method).rawValue]
     if let file = try Identity.path() { words += ["--identity", file] }
     if dht.isOnCommandLine, case let nodes = try dht.nodes().map({ "\($0)" }) {
       words += ["--dht", nodes.isEmpty ? "none" : nodes.joined(separator: ",")]

@@ -6,11 +6,13 @@ import ToolKit
 /// The brief form of a load leaves out the lines that say only that a write has succeeded, and counts those writes instead.
 struct BatchReport {
   private let coding: any MethodCoding
+  private let settings: CallSettings
   private let options: OutputOptions
   private let once: OnceKey?
   private let load: Load?
   private let output = Output.standard()
   private var status = ExitStatus.success
+  private var permissionHint: String?
   private var undecidedCount = 0
   private var expectedRefusalCount = 0
   /// Nil unless the batch is a load in the brief form.
@@ -20,6 +22,7 @@ struct BatchReport {
   /// - Parameter changesInCall: how many requests of the input each call carries.
   init(_ lookup: MethodLookup, options: OutputOptions, once: OnceKey? = nil, load: Load?, changesInCall: Int = 1) {
     (self.coding, self.options, self.once, self.load) = (lookup.coding, options, once, load)
+    settings = lookup.settings
     let isBriefLoad = output.isBrief && !options.json && coding.kind.effect != .reads
     guard isBriefLoad else { return }
     summary = LoadSummary(coding.kind, waitsUntilSigned: lookup.settings.waitsUntilSigned, changesInCall: changesInCall)
@@ -39,6 +42,7 @@ struct BatchReport {
       var place = call.request.line
       if case .failure(let failure) = outcome {
         status = .worse(status, failure.status)
+        permissionHint = permissionHint ?? failure.permissionHint(settings)
         place = failure.line.map { UInt64($0) } ?? place
       }
       if call.request.ticket != nil { undecidedCount += 1 }
@@ -57,6 +61,7 @@ struct BatchReport {
     if tally.count == 0 { Messages.warning("\(StandardInput.name) contains no request") }
     noteOutcomes()
     if let failures = tally.summary { Messages.error(failures) }
+    if let permissionHint { Messages.hint(permissionHint) }
     if let next = next(after: status) { Messages.hint(next) }
     if let undo { Messages.note(undo) }
     if let sentence = summary?.sentence(isComplete: true) { Messages.note(sentence) }

@@ -255,7 +255,8 @@ struct RPCCallTool: ToolCommand {
     }
     let keyPair = try Identity.keyPair()
     if registry.base != nil {
-      servers = try NodeSearch.run(registry, servers, dht, timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
+      servers = try NodeSearch.run(
+        registry, servers, dht, toCall: method ?? "", timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
     }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
     return CallSettings(
