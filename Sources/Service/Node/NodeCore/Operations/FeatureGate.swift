@@ -119,7 +119,11 @@ package final class FeatureGate {
     }
     members = members.filter { $0 != node.localKey && !lost.contains($0) }
     guard !members.isEmpty else { return [] }
-    let confirmations = try node.confirmations()
+    var confirmations = try node.confirmations()
+    // A node adopts the indexers' confirmations only when it renews its own card, and a new member may write before that.
+    for indexer in node.base.info.indexers where indexer.key != node.localKey {
+      if let card = try card?(indexer.key) ?? node.card(of: indexer.key) { confirmations.merge(card.confirmations) }
+    }
     return try members.sorted(by: <).compactMap { member in
       guard !confirmations.knows(member, id) else { return nil }
       let card = try card?(member) ?? node.card(of: member)
