@@ -99,6 +99,14 @@ import Transport
     let anns = items.list(index: "by-owner", eq: ["owner": "ann"], reverse: true)
     #expect(try await anns.reduce(into: []) { $0.append($1) } == all.filter { $0.owner == "ann" }.reversed())
     #expect(try await items.list(gt: ["id": 3], lte: ["id": 5]).reduce(into: []) { $0.append($1.id) } == [4, 5])
+    // Later pages show the state of the first one.
+    var listed: [Item] = []
+    for try await item in items.list().limit(249) {
+      if listed.isEmpty { try await items.delete(["id": 200]) }
+      listed.append(item)
+    }
+    #expect(listed == all.dropLast())
+    #expect(try await items.list().count() == 249)
 
     #expect(await code { try await items.put(all[0], if: .absent) } == "CONDITION_FAILED")
     try await items.put(Item(id: 0, owner: "eve"), if: .unchanged(all[0]), wait: .signed)

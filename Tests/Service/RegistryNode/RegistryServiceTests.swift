@@ -40,6 +40,19 @@ import Testing
     #expect(service.respond(to: [long]) == whole)
   }
 
+  @Test func aPageShowsTheStateOfItsFirstSlice() throws {
+    let service = try service()
+    _ = service.respond(to: (0..<700).map { call("put-entry", entry("e\($0)")) })
+    var list = call("list-entries", ListRequest(limit: 1000))
+    let whole = service.respond(to: [list])
+    list.state = CallState()
+    #expect(service.respond(to: [list]) == [.failure(.repliesAreLarge)])
+    _ = service.respond(to: [call("rename-entry", Renaming("e0", to: "z"))])
+    #expect(service.respond(to: [list]) == whole)
+    list.state = nil
+    #expect(service.respond(to: [list]) != whole)
+  }
+
   @Test func longNamesAreRefusedButCanBeDeleted() throws {
     let service = try service()
     let long = String(repeating: "x", count: 1_025)

@@ -127,7 +127,7 @@ public struct RegistryClient: Sendable {
     try await call("list-entries", request, ListResponse.self)
   }
 
-  /// All entries that a request selects, page by page.
+  /// All entries that a request selects, from one state. They are fetched page by page.
   public func entries(_ request: ListRequest = ListRequest()) -> Entries { Entries(client: self, request: request) }
 
   /// The state of the node and its registry.
@@ -220,24 +220,42 @@ extension RegistryClient {
 
     public struct Iterator: AsyncIteratorProtocol {
       let client: RegistryClient
-      /// The request of the next page; nil after the last one.
-      var request: ListRequest?
-      var page: ArraySlice<Entry> = []
+      var pages: ListPages
+      var page: ArraySlice<JSON> = []
 
       init(client: RegistryClient, request: ListRequest) {
+        var query = JSONObject([("reverse", .bool(request.reverse))])
+        let texts = [
+          ("type", request.type), ("owner", request.owner), ("driveKey", request.driveKey.map { "\($0)" }),
+          ("after", request.after),
+        ]
+        for case (let name, let text?) in texts { query[name] = .string(text) }
         self.client = client
-        self.request = request
+        pages = ListPages(query, limit: .max, pageSize: request.effectiveLimit, client.options.consistency)
       }
 
       public mutating func next() async throws(RPCError) -> Entry? {
         while page.isEmpty {
-          guard var next = request else { return nil }
-          let reply = try await client.list(next)
-          page = reply.entries[...]
-          next.after = reply.next
-          request = reply.next == nil ? nil : next
+          guard let call = pages.call else { return nil }
+          do { page = pages.take(try await reply(to: call)) } catch {
+            guard pages.recover(from: FailureCode(error.cause?.code)) else { throw error }
+          }
         }
-        return page.removeFirst()
+        let json = page.removeFirst()
+        guard let name = json["name"]?.string, let type = json["type"]?.string,
+          let driveKey = json["driveKey"]?.string.flatMap({ Hex.decode($0) }).flatMap({ Fixed32($0) })
+        else { throw RPCError(.decodeError, "the server's reply cannot be read: \(json) is not an entry") }
+        return Entry(
+          name: name, driveKey: driveKey, type: type, description: json["description"]?.string,
+          owner: json["owner"]?.string)
+      }
+
+      private func reply(to call: ListPages.Call) async throws(RPCError) -> JSON {
+        switch call {
+        case .page(let request): try await client.call(EntryQuery.method, json: request)
+        case .position(let request): try await client.call(EntryQuery.sentMethod, json: request)
+        case .signatures: try await client.call(NodeMethod.waitSigned.rawValue)
+        }
       }
     }
   }

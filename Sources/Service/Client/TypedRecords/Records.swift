@@ -1,5 +1,7 @@
 public import JSON
+import ProtomuxRPC
 public import RegistryCalls
+import RegistryClient
 
 /// Fields by their names: the key of a record, or the first fields of a key or an index.
 public typealias RecordKey = [String: any Encodable & Sendable]
@@ -82,7 +84,7 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     return try await database.send("delete-\(name)", withShape { try $0.json(key) }, wait)
   }
 
-  /// The records within bounds, in the order of their keys or of an index. They are fetched page by page.
+  /// The records within bounds, in the order of their keys or of an index. They are fetched page by page, from one state.
   public func list(
     index: String? = nil, eq: RecordKey? = nil, gt: RecordKey? = nil, gte: RecordKey? = nil, lt: RecordKey? = nil,
     lte: RecordKey? = nil, reverse: Bool = false
@@ -128,7 +130,9 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     public func at(_ position: String) -> List { changing { query, _ in query["at"] = .string(position) } }
 
     /// How the node would find the records.
-    public func explain() async throws -> JSON { try await ask(after: .null) { ["explain": .object($0)] } }
+    public func explain() async throws -> JSON {
+      try await ask(["explain": .object(records.withShape(.stored, query))])
+    }
 
     private func changing(_ change: @escaping @Sendable (inout JSONObject, Shape) throws -> Void) -> List {
       List(records: records, maximumCount: maximumCount) { shape in
@@ -140,43 +144,51 @@ public struct Records<Record: Codable & Sendable>: Sendable {
 
     /// The number of records, which the node counts.
     public func count() async throws -> Int {
-      var (sum, after) = (0, JSON?.some(.null))
-      while let place = after, sum < maximumCount {
-        let reply = try await ask(after: place) { ["count": .object($0)] }
-        (sum, after) = (sum + Int(reply["count"]?.integer ?? 0), reply["next"])
+      var pages = try await pages(onlyCounts: true)
+      while try await advance(&pages) != nil {}
+      return pages.count
+    }
+
+    fileprivate func pages(onlyCounts: Bool = false) async throws -> ListPages {
+      let query = try await records.withShape(.stored, query)
+      // Without an index, each sorted page costs as much as the whole list.
+      let size = query["sort"] == nil ? Query.defaultLimit : Query.maximumLimit
+      return ListPages(
+        query, limit: maximumCount, pageSize: onlyCounts ? nil : size, records.database.options.consistency)
+    }
+
+    /// Makes the next call, and returns its records; nil at the end of the list.
+    fileprivate func advance(_ pages: inout ListPages) async throws -> ArraySlice<JSON>? {
+      do {
+        switch pages.call {
+        case .page(let request)?, .position(let request)?: return pages.take(try await ask(request))
+        case .signatures?: return pages.take(try await records.database.read(NodeMethod.waitSigned.rawValue))
+        case nil: return nil
+        }
+      } catch let error as RPCError {
+        guard pages.recover(from: FailureCode(error.cause?.code)) else { throw error }
+        return []
       }
-      return Swift.min(sum, maximumCount)
     }
 
-    fileprivate func ask(after place: JSON, _ request: (inout JSONObject) -> JSON) async throws -> JSON {
-      var query = try await records.withShape(.stored, query)
-      if !place.isNull { query["after"] = place }
-      return try await records.database.read("list-\(records.name)", request(&query))
+    private func ask(_ request: JSON) async throws -> JSON {
+      try await records.database.read("list-\(records.name)", request)
     }
 
-    public func makeAsyncIterator() -> Iterator { Iterator(list: self, rest: maximumCount) }
+    public func makeAsyncIterator() -> Iterator { Iterator(list: self) }
 
     public struct Iterator: AsyncIteratorProtocol {
       let list: List
-      /// How many more records are wanted.
-      var rest: Int
+      /// Nil before the first call.
+      var pages: ListPages?
       var page: ArraySlice<JSON> = []
-      /// Where the next page begins: null at first, and nil after the last one.
-      var after: JSON? = JSON.null
 
       public mutating func next() async throws -> Record? {
         try Task.checkCancellation()
         while page.isEmpty {
-          guard let place = after, rest > 0 else { return nil }
-          let reply = try await list.ask(after: place) { [rest] query in
-            // Without an index, each sorted page costs as much as the whole list.
-            if rest < Query.defaultLimit || query["sort"] != nil {
-              query["limit"] = .integer(Int64(Swift.min(rest, Query.maximumLimit)))
-            }
-            return .object(query)
-          }
-          page = (reply["records"]?.array ?? [])[...]
-          (after, rest) = (reply["next"], rest - page.count)
+          var current = if let pages { pages } else { try await list.pages() }
+          guard let records = try await list.advance(&current) else { return nil }
+          (pages, page) = (current, records)
         }
         let json = page.removeFirst()
         return try await list.records.withShape { try $0.value(json, as: Record.self) }

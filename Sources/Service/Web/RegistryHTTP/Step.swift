@@ -55,9 +55,12 @@ extension Step {
 
   /// Looks at the database once, or, when that is not enough, again.
   ///
-  /// - Parameter name: the method as which the metrics count each look.
+  /// - Parameters:
+  ///   - name: the method as which the metrics count each look.
+  ///   - state: lets `body` wait.
   static func look(
-    _ name: String, isReport: Bool = false, _ body: @escaping @Sendable (RegistryService) throws -> Look
+    _ name: String, isReport: Bool = false, state: CallState? = nil,
+    _ body: @escaping @Sendable (RegistryService) throws -> Look
   ) -> Step {
     let found = Found()
     var call = RegistryService.Call(named: name) { service in
@@ -70,7 +73,7 @@ extension Step {
       if case .done(let response) = found.look { return response.body }
       return []
     }
-    call.isReport = isReport
+    (call.isReport, call.state) = (isReport, state)
     return .ask(call) { result in
       if case .failure(let failure) = result { return .answer(Refusal(failure).response) }
       switch found.look {

@@ -20,7 +20,7 @@ struct ViewState: Equatable, CustomStringConvertible {
     self.init(length: view.length, hash: Self.hash(view.treeHash))
   }
 
-  private init(length: UInt64, hash: String?) {
+  init(length: UInt64, hash: String?) {
     self.length = length
     self.hash = hash
   }

@@ -216,10 +216,24 @@ final class OpenView {
       where index < length
       && DamagedBlock.last?.index != index
     {
-      throw missing("block \(index) of the view")
+      guard (try? isCompacted(block: index)) == true else { throw missing("block \(index) of the view") }
+      throw ToolError(
+        .temporary, "a compaction has removed the state that was being read", hint: "run the command again")
+    } catch SessionError.snapshotNotAvailable where node != nil {
+      throw ToolError(
+        .temporary, "the node has reordered its newest writes while they were being read",
+        hint: "run the command again; with --consistency signed, it reads a state that cannot be reordered")
     } catch MerkleError.missingNode(let index) {
       throw missing("tree node \(index) of the view")
     }
+  }
+
+  /// Whether the store's node has deleted a block of the view on purpose.
+  private func isCompacted(block index: UInt64) throws -> Bool {
+    guard let node else { return false }
+    let core = try node.store.get(key: node.base.view(RegistryView.name).key, isReadOnly: true)
+    let cut = try core.cut()
+    return try index < cut.start && !HistoryIterator.Past(of: core, cut: cut).has(index)
   }
 
   private func missing(_ what: String) -> ToolError {

@@ -2,6 +2,7 @@ import ArgumentParser
 import CompactEncoding
 import JSON
 import RegistryCalls
+import RegistryClient
 import SchemaJSON
 import Tables
 import ToolKit
@@ -33,13 +34,14 @@ struct ListCallOptions: ParsableArguments {
   }
 }
 
-/// Asks for one page after the other.
+/// Asks for one page after the other, all of one state.
 struct ListCall {
   let lookup: MethodLookup
   let asked: ListCallOptions
   let options: OutputOptions
 
   private var coding: any MethodCoding { (lookup.coding as? EntryQueryCoding)?.sent ?? lookup.coding }
+  private var consistency: Consistency { lookup.settings.consistency(of: lookup.coding.kind) }
 
   /// - Parameter argument: a request, to which the options add.
   func run(_ argument: String?) throws -> ExitStatus {
@@ -62,14 +64,11 @@ struct ListCall {
     let inRequest = Int(request["limit"]?.integer ?? 0)
     let limit: Int = asked.limit.map(Int.init(clamping:)) ?? (inRequest > 0 ? inRequest : Int.max)
     if asked.query.explains {
-      try output.line(ask(["explain": .object(request)], runner))
-    } else if asked.count {
-      var sum: Int64 = 0
-      try pages(request, runner, as: { ["count": .object($0)] }) { page in
-        sum += page["count"]?.integer ?? 0
-        return sum < limit
+      do { try output.line(ask(["explain": .object(request)], runner)) } catch let failure as CallFailure {
+        throw failure.toolError(lookup.settings)
       }
-      sum = min(sum, Int64(limit))
+    } else if asked.count {
+      let sum = Int64(try read(ListPages(request, limit: limit, pageSize: nil, consistency), runner))
       try options.json ? output.line(["count": .integer(sum)]) : output.line("\(sum)")
     } else {
       let table =
@@ -82,12 +81,15 @@ struct ListCall {
         // The node would read all records again for each page.
         (request["sort"], query.limit) = (JSON?.none, limit)
         var top = TopRecords(query)
-        try records(request, .max, runner) { top.add(try collection.types.value($0, collection.type, isStrict: false)) }
+        let pages = ListPages(request, limit: .max, pageSize: Query.maximumLimit, consistency, holdsRecordsBack: true)
+        try read(pages, runner, onStartingOver: { top = TopRecords(query) }) {
+          top.add(try collection.types.value($0, collection.type, isStrict: false))
+        }
         for record in top.finish().records {
           try write(collection.types.json(record, collection.type, keyText: options.text))
         }
       } else {
-        try records(request, limit, runner, write)
+        try read(ListPages(request, limit: limit, pageSize: Query.maximumLimit, consistency), runner, take: write)
       }
     }
     try output.flush()
@@ -107,33 +109,32 @@ struct ListCall {
     return request
   }
 
-  private func records(_ request: JSONObject, _ limit: Int, _ runner: CallRunner, _ take: (JSON) throws -> Void) throws
-  {
-    var (request, rest) = (request, limit)
-    request["limit"] = .integer(Int64(min(max(limit, 1), Query.maximumLimit)))
-    try pages(request, runner, as: { .object($0) }) { page in
-      for record in (page["records"]?.array ?? []).prefix(rest) {
-        try take(record)
-        rest -= 1
+  /// - Returns: the number of records.
+  @discardableResult
+  private func read(
+    _ pages: consuming ListPages, _ runner: CallRunner, onStartingOver: () -> Void = {},
+    take: (JSON) throws -> Void = { _ in }
+  ) throws -> Int {
+    while let call = pages.call {
+      do {
+        switch call {
+        case .page(let request), .position(let request): try pages.take(ask(request, runner)).forEach(take)
+        case .signatures:
+          let answered = try runner.call(CallKind(RegistryMethod.waitSigned), CallRequest(body: []))
+          _ = try answered.result.mapError { CallFailure($0) }.get()
+          _ = pages.take(.null)
+        }
+      } catch let failure as CallFailure {
+        guard pages.recover(from: FailureCode(failure.code)) else { throw failure.toolError(lookup.settings) }
+        onStartingOver()
       }
-      return rest > 0
     }
+    return pages.count
   }
 
-  /// - Parameter take: returns whether more are wanted.
-  private func pages(
-    _ first: JSONObject, _ runner: CallRunner, as form: (JSONObject) -> JSON, _ take: (JSON) throws -> Bool
-  ) throws {
-    var request = first
-    while case let page = try ask(form(request), runner), try take(page), let next = page["next"] {
-      request["after"] = next
-    }
-  }
-
+  /// - Throws: a ``CallFailure`` if the node refuses.
   private func ask(_ request: JSON, _ runner: CallRunner) throws -> JSON {
     let call = try runner.call(lookup.coding.kind, CallRequest(body: request.utf8()))
-    do { return try coding.outcome(of: call, keyText: options.text).get() ?? .null } catch {
-      throw error.toolError(lookup.settings)
-    }
+    return try coding.outcome(of: call, keyText: options.text).get() ?? .null
   }
 }

@@ -28,6 +28,16 @@ import Transport
     // Three pages.
     for try await entry in registry.entries(ListRequest(limit: 2)) { names.append(entry.name) }
     #expect(names == ["entry 0", "entry 3", "entry 4", "other"])
+    var entries: [Entry] = []
+    for try await entry in registry.entries(ListRequest(driveKey: other.driveKey)) { entries.append(entry) }
+    #expect(entries.contains(other))
+    // Later pages show the state of the first one.
+    names = []
+    for try await entry in registry.entries(ListRequest(after: "other", limit: 1, reverse: true)) {
+      if names.isEmpty { try await registry.rename("entry 0", to: "zero") }
+      names.append(entry.name)
+    }
+    #expect(names == ["entry 4", "entry 3", "entry 0"])
     #expect(try await registry.list(ListRequest(type: "none")).entries.isEmpty)
     let writer = KeyPair.random().publicKey
     try await registry.addWriter(writer)

@@ -19,6 +19,10 @@ extension RegistryService {
     guard let since = try request.members(Query.feedMembers)["since"], since.string != nil || since.unsigned != nil
     else { throw FormError("expected a position in the change feed, or \"now\"").inside("since") }
     if let prefix = request["prefix"], prefix.string == nil { throw FormError("expected a string").inside("prefix") }
+    if since == "stored" {
+      let position = try ChangeSource(node).position(at: lastingLength(for: call.state))
+      return ["changes": [], "next": ["since": .string("\(position)")]]
+    }
     var cursor = ChangeCursor(
       after: since == "now" ? nil : try ChangePosition(since.string ?? since.text()),
       try ChangeFilter(collection, prefix: request["prefix"]?.string), isOnlySigned: true)
@@ -38,21 +42,28 @@ extension RegistryService {
     return ["changes": .array(changes), "next": .object(next)]
   }
 
-  /// The records at a signed position, and the collection as it was defined there: later indexes have no entries yet.
+  /// The records at a position, and the collection as it was defined there: later indexes have no entries yet.
   func records(
     at text: JSON, of collection: RecordCollection, for call: Call
   ) throws -> (DatabaseView, RecordCollection) {
-    let (position, source) = (try ChangePosition(text.string ?? text.text()).asSigned, try ChangeSource(node))
-    let match = try source.match(position)
-    if match != .lost, position.length > source.signedLength, try !isConfirmed(call.state) || match == .unsigned {
+    let (given, source) = (try ChangePosition(text.string ?? text.text()), try ChangeSource(node))
+    let (position, match) = (given.asSigned, try source.match(given.asSigned))
+    if given.unsignedHash != nil, call.options.consistency == .local {
+      guard match == .found || match == .unsigned || source.cut.lacks(stateAt: position.length) else {
+        throw RegistryFailure.stateGone(
+          at: given, "its newest writes were not signed yet, and this node has reordered them or lacks them")
+      }
+    } else if match != .lost, position.length > source.signedLength,
+      try !isConfirmed(call.state) || match == .unsigned
+    {
       throw RegistryFailure.refused(
         "The node has not yet received the signatures up to position \(position)", .catchingUp)
     }
-    guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {
-      throw RegistryFailure.refused(
-        "The change feed cannot resume at position \(position): compaction has removed that position, or it "
-          + "is not in this database's history; begin again from the current position (now)",
-        .stateGone)
+    guard !source.cut.lacks(stateAt: position.length) else {
+      throw RegistryFailure.stateGone(at: given, "a compaction has removed that state")
+    }
+    guard match == .unsigned || match == .found && position.length <= source.signedLength else {
+      throw RegistryFailure.stateGone(at: given, "that state is not in this database's history")
     }
     guard let records = try node.records.at(position.length) else {
       throw FormError(
@@ -60,10 +71,14 @@ extension RegistryService {
       ).inside("at")
     }
     guard try !node.records.hadPredecessor(of: collection, at: position.length) else {
-      throw RegistryFailure.refused(
-        "The collection has been dropped since position \(position); begin again from the current position (now)",
-        .stateGone)
+      throw RegistryFailure.stateGone(at: given, "the collection has been dropped since then")
     }
     return (records, try node.records.definition(at: position.length).collection(collection.fullName) ?? collection)
+  }
+}
+
+extension RegistryFailure {
+  fileprivate static func stateGone(at position: ChangePosition, _ cause: String) -> RegistryFailure {
+    .refused("The state at position \(position) cannot be listed: \(cause); begin the list again", .stateGone)
   }
 }

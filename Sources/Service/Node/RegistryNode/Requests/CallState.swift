@@ -9,6 +9,9 @@ import Registry
 package final class CallState: @unchecked Sendable {
   /// The query of a list call, with the position that its scan has reached.
   var executor: QueryExecutor?
+  /// The state that ``executor`` reads.
+  var queriedState: ChangePosition.State?
+  var hasAwaitedLastingState = false
   /// The signed length at which the call has found no changes, or has begun to wait for the outcome of its write.
   var knownLength: UInt64?
   private var goal: SigningGoal?

@@ -21,7 +21,7 @@ extension RegistryService {
 
   /// Answers the binary method `list-entries`.
   func listEntries(_ request: ListRequest, for call: Call) throws -> ListResponse {
-    let records = try records(call.options.consistency)
+    let records = try records(for: call)
     let executor = try QueryExecutor([request.plan], in: records)
     let page = try advance(executor, in: records, for: call) { Entry($0).map(request.wants) == true }
     guard case .records(let found, _) = page.content else { preconditionFailure("an unsorted scan returns records") }
@@ -34,7 +34,7 @@ extension RegistryService {
     let (records, collection) =
       if let position = json["at"], !position.isNull {
         try self.records(at: position, of: collection, for: call)
-      } else { (try self.records(call.options.consistency), collection) }
+      } else { (try self.records(for: call), collection) }
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let plans = query.plans
@@ -61,6 +61,7 @@ extension RegistryService {
         where: isWanted)
     }
     guard let page = try call.state == nil ? slice(&unlimited) : share(of: call.caller, slice) else {
+      if let state = call.state, state.executor == nil { try keep(records, for: state) }
       // Only whole slices are kept. One that a missing block has interrupted would add some records to a sort twice.
       call.state?.executor = executor
       throw Wait.yield

@@ -54,6 +54,8 @@ enum Wait: Error, Equatable {
   case earlierChange
   /// The signatures of a majority: on stored writes, or on the records by which a write is to be judged.
   case signature(isStored: Bool)
+  /// For a moment, the signatures that keep a reordering from replacing the state that a list is about to read.
+  case lastingState
   /// New signed changes, for a long poll.
   case changes
   /// The next time slice, so that other callers are served and large replies are sent first.
@@ -68,7 +70,7 @@ enum Wait: Error, Equatable {
     case .blocks(let reason): .missingBlock(reason)
     case .quorum, .earlierChange:
       .refused("A majority of the indexers has not confirmed that the node's state is current", .noMajority)
-    case .signature(isStored: true):
+    case .signature(isStored: true), .lastingState:
       .refused("The node has stored its writes, but a majority of the indexers has not signed them yet", .notSigned)
     case .signature(isStored: false):
       .refused(

@@ -68,6 +68,10 @@ final class WaitQueue {
         onWake: request.call.method == RegistryMethod.waitSigned ? .run : .resubmit,
         deadline: request.call.isAbandoned() ? 0 : request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
         onShutdown: wait.failure)
+    case .lastingState:
+      Rule(
+        isOver: { $0.isSigned($1.request.call) }, onWake: .resubmit,
+        deadline: entry.since + Self.lastingStateMilliseconds, onTimeout: .resubmit, onShutdown: .stopping)
     case .changes:
       Rule(
         isOver: { $0.snapshot.signedLength != $1.request.call.state?.knownLength }, onWake: .resubmit,
@@ -79,6 +83,8 @@ final class WaitQueue {
 
   /// The time limit for a quorum and for a long poll. Callers give up after ten seconds, and should get an answer before.
   private static let shortTimeoutMilliseconds: UInt64 = 5_000
+  /// A list can do without signatures, so it waits for them only as long as a healthy cluster may take.
+  private static let lastingStateMilliseconds: UInt64 = 1_000
   /// Nothing signals that another process has released the store's lock without a commit.
   private static let lockPollMilliseconds: UInt64 = 5
 
@@ -136,7 +142,10 @@ final class WaitQueue {
     if let action = cutOff(request, by: rule, at: entry.since) { return action }
     entries.append(entry)
     // The question of a quorum read requests votes by itself, and a long poll waits by choice.
-    if case .signature = wait { driver.requestVotes(at: entry.since) }
+    switch wait {
+    case .signature, .lastingState: driver.requestVotes(at: entry.since)
+    default: break
+    }
     return nil
   }
 

@@ -18,8 +18,8 @@ struct RecordList: Sendable {
     case named(ViewState)
     /// The state at the first time slice; nil before it.
     case first(ViewState?)
-    /// The newest state at each time slice, since a reordering has replaced the first one.
-    case newest
+    /// A state that is still to be chosen, since a reordering or a compaction has removed the first one.
+    case lasting(CallState)
   }
 
   private let form: RecordForm
@@ -52,7 +52,8 @@ struct RecordList: Sendable {
   }
 
   var step: Step {
-    .look("http-list") { service in
+    let state: CallState? = if case .lasting(let state) = source { state } else { nil }
+    return .look("http-list", state: state) { service in
       do { return try look(service) } catch let error as QueryExecutor.IncompleteIndex {
         throw RegistryFailure.incompleteIndex(of: error.range)
       }
@@ -73,11 +74,13 @@ struct RecordList: Sendable {
           "the requested state of the database (\(state)) is not signed by a majority of the indexers")
       }
     }
-    let (view, state) = try list.open(service.node)
+    guard let (view, state) = try list.open(service) else {
+      (list.source, list.executor) = (.lasting(CallState()), nil)
+      return .more(list.step)
+    }
     var executor = try executor ?? start(in: view, state, at: service.node)
-    // A page from two states has no tag.
-    let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
-    if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
+    let tag: HTTPFields = ["ETag": state.tag]
+    if EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
     if case .plan = selection.kind { return .done(.json(executor.plan.json, .ok, tag)) }
     if let source = list.index.take(), executor.suitsQueryThread, let rows = source(state.length) {
       let index = (rows, try view.definition())
@@ -133,20 +136,27 @@ struct RecordList: Sendable {
     return executor
   }
 
-  private mutating func open(_ node: RegistryNode) throws -> (DatabaseView, ViewState) {
+  /// - Returns: nil if the list must start over.
+  private mutating func open(_ service: RegistryService) throws -> (DatabaseView, ViewState)? {
+    let node = service.node
     switch source {
     case .named(let state):
       let found = try state.database(node)
       source = .named(found.1)
       return found
     case .first(let state?):
-      do { return try state.database(node) } catch is Refusal { source = .newest }
+      do { return try state.database(node) } catch is Refusal { return nil }
     case .first(nil) where consistency != .local:
       source = .named(try ViewState(node, consistency))
-      return try open(node)
-    case .first(nil): source = .first(try ViewState(node))
-    case .newest: break
+      return try open(service)
+    case .first(nil):
+      let state = try ViewState(node)
+      source = .first(state)
+      return (node.records, state)
+    case .lasting(let call):
+      let found = try ViewState(length: service.lastingLength(for: call), hash: nil).database(node)
+      source = .first(found.1)
+      return found
     }
-    return (node.records, try ViewState(node))
   }
 }

@@ -51,8 +51,6 @@ async function readTable({ kind, path, fields }, query, signal) {
     fill($('saved'), `Reading… ${counted(count, 'row')} so far`)
     const reply = await ask(path + next, signal)
     const body = await bodyOf(reply)
-    // A page without a tag was read from two states.
-    if (!kind && !reply.headers.has('ETag')) throw new Refusal(410, { code: 'STATE_GONE', error: 'the list changed' })
     // The hub warns when it has left out what it cannot read.
     const warning = reply.headers.get('X-HF-Warning')
     if (warning) throw new Refusal(503, { error: warning.replace(/^[^;]*; /, '') })
