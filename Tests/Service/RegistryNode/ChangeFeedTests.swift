@@ -30,7 +30,8 @@ import Testing
 
     /// Connects again, as browsers do.
     func reconnect(to node: RegistryNode? = nil) throws {
-      feed = try Self.feed(node ?? service.node, HTTPRequest("GET", "/changes", ["Last-Event-ID": position]))
+      feed = try Self.feed(
+        node ?? service.node, HTTPRequest("GET", "/changes?consistency=local", ["Last-Event-ID": position]))
     }
 
     /// Takes in events until there are none, or only the first portion.
@@ -108,7 +109,7 @@ import Testing
     try first.put("common")
     first.driver.committed(at: cluster.now)
     try cluster.run(5_000)
-    let clients = try cluster.members.map { try Client($0.node, "/changes?since=0") }
+    let clients = try cluster.members.map { try Client($0.node, "/changes?since=0&consistency=local") }
     for client in clients { try client.read() }
     // Each node goes on alone, so that the order of what they write is open.
     for number in cluster.members.indices { try cluster.isolate(number) }

@@ -47,12 +47,12 @@ import Testing
 
   private var entryCount: UInt64 { cluster.members.reduce(0) { $0 + ($1.node.base.local?.length ?? 0) } }
 
-  private func ask(_ method: String, at member: MemoryCluster.Member) -> RequestScheduler {
+  private func ask(_ method: String, _ request: String = "", at member: MemoryCluster.Member) -> RequestScheduler {
     let service = RegistryService(member.node, rights: RegistryRights(unnamedWriters: .all))
     let calls = RequestScheduler(member.drivers.last ?? member.driver, service, writeMilliseconds: 1_000) { [cluster] in
       cluster.now
     }
-    var call = RegistryService.Call(right: .read, method: method, value: [])
+    var call = RegistryService.Call(right: .read, method: method, value: Array(request.utf8))
     call.state = CallState()
     calls.answer([calls.request(call, reply: { _ in }, resubmit: {})])
     calls.expire()
@@ -74,6 +74,15 @@ import Testing
     try cluster.run(150)
     #expect(try isAllSigned())
     #expect(entryCount - before <= 260)
+  }
+
+  @Test func aFollowerOfTheSignedFeedEndsTheRest() throws {
+    try found()
+    try beginRest()
+    let calls = ask("list-entry", #"{"since":"\#(try first.status().signedLength)"}"#, at: cluster.members[1])
+    try cluster.run(0)
+    #expect(try isAllSigned())
+    withExtendedLifetime(calls) {}
   }
 
   /// Such rounds outlast the grace of the turns, as they do on a slow disk.

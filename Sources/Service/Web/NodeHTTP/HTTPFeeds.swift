@@ -83,6 +83,7 @@ final class HTTPFeeds {
 
   private func advance(_ client: Client) {
     guard client.isBehind, !client.isAsking, client.stream.isWritable else { return }
+    if client.feed.isOnlySigned { host.driver.requestVotesForFollower(at: TransportLoop.now) }
     client.isAsking = true
     client.isBehind = false
     ask?(client.feed.question) { [weak self] in self?.send($0, to: client) }

@@ -16,6 +16,8 @@ public final class ChangeFeed: @unchecked Sendable {
   /// Of the last answer; see ``ChangeCursor/Portion``.
   package private(set) var (hasMore, isAhead) = (false, false)
   private var cursor: ChangeCursor
+  /// False only if the client has asked for the consistency `local`: a reordering can take unsigned changes back.
+  package let isOnlySigned: Bool
   /// Whether the client wants a majority to confirm the node's state: at the start, and before each heartbeat.
   package let isFresh: Bool
   /// Whether the next question of a fresh feed asks for that, and has the heartbeat in its reply.
@@ -31,10 +33,11 @@ public final class ChangeFeed: @unchecked Sendable {
     if collection == nil, query["prefix"] != nil, case let all = try definition().collections {
       collection = all.first { $0.isEntries || all.count == 1 }
     }
+    isOnlySigned = consistency != .local || query.option(Resource.consistency) == nil
     cursor = ChangeCursor(
       after: text == "now" ? nil : try ChangePosition(EntityTag.bare(text)),
       try ChangeFilter(collection, prefix: query["prefix"], withVersions: query.flag("versions")),
-      isOnlySigned: consistency != .local)
+      isOnlySigned: isOnlySigned)
     isFresh = consistency == .fresh
   }
 

@@ -9,7 +9,7 @@ import ToolKit
 
 struct WatchCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "watch", abstract: "Print changes of the records as they are committed.")
+    commandName: "watch", abstract: "Print changes of the records as they are signed.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -40,9 +40,14 @@ struct WatchCommand: ParsableCommand {
   /// How often a fresh watch lets a majority confirm the view. A node that is cut off looks like a quiet database.
   private static let confirmationInterval = Duration.milliseconds(TimeScale.scaled(UInt64(15_000)))
 
+  /// A request for votes counts for longer than this, and each one costs the node a status.
+  private static let voteRequestInterval = Duration.milliseconds(50)
+
+  private var isOnlySigned: Bool { version.consistency != .local }
+
   func validate() throws {
     if let count, count < 1 { throw ValidationError("--count must be at least 1") }
-    if since != nil, version.at != nil, version.consistency == nil {
+    if since != nil, version.at != nil, version.consistency ?? .local == .local {
       throw ValidationError("--since and --at cannot be combined, because both say where to begin")
     }
   }
@@ -88,12 +93,14 @@ struct WatchCommand: ParsableCommand {
     var isCurrent = version.consistency == .fresh
     // The timeout does not cut off the changes before this length, which the view had in time.
     var dueLength: UInt64?
+    var (hasUnsigned, nextVoteRequest) = (false, clock.now)
     func report() throws -> ChangeCursor.Portion {
       var moved = cursor
       // One transaction for the state and its changes: a moment later, the order may have replaced them.
       let (portion, changes) = try opened.read {
         let state = try opened.current()
         if dueLength == nil || deadline.map({ clock.now < $0 }) != false { dueLength = state.length }
+        hasUnsigned = state.signedLength < state.length
         // Any new block may hold another definition.
         specification = try opened.specification(of: state)
         let end = try specification.definition.flatMap {
@@ -127,6 +134,10 @@ struct WatchCommand: ParsableCommand {
       if portion.isAhead || portion.hasMore && cursor.position?.length ?? 0 < dueLength ?? 0 { continue }
       let rest = deadline.map { clock.now.duration(to: $0).milliseconds }
       if let rest, rest <= 0 { break }
+      if isOnlySigned, hasUnsigned, opened.node != nil, clock.now >= nextVoteRequest {
+        LiveStatus.requestVotes(directory: try location.resolve().path)
+        nextVoteRequest = clock.now + Self.voteRequestInterval
+      }
       let pause = confirmation.map { clock.now.duration(to: $0).milliseconds } ?? 60_000
       if pause <= 0 {
         try opened.catchUp(location, Fetching(nodes: nodes))
@@ -163,7 +174,7 @@ struct WatchCommand: ParsableCommand {
         try specification.records(of: specification.collection(named: collection))
       }
       let filter = try ChangeFilter(records, prefix: prefix, withVersions: versions.areShown)
-      return (ChangeCursor(after: start, filter, isOnlySigned: version.consistency ?? .local != .local), specification)
+      return (ChangeCursor(after: start, filter, isOnlySigned: isOnlySigned), specification)
     } catch let error as FormError {
       throw ToolError(.usage, "\(error)")
     }

@@ -41,15 +41,17 @@ struct VersionOptions: ParsableArguments {
 
   @Option(
     name: .customLong("consistency"),
-    help: ArgumentHelp("The state to read: local (default in a store), signed or fresh.", valueName: "kind"),
+    help: ArgumentHelp(
+      "The state to read: local (default in a store), signed (default of watch) or fresh.", valueName: "kind"),
     completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
   var at: LengthArgument? { consistency ?? .local == .local ? length : .signed }
 
   func validate() throws {
-    if length != nil, consistency != nil {
-      throw ValidationError("--at and --consistency cannot be combined, because both choose the state to read")
+    if length != nil, consistency ?? .local != .local {
+      throw ValidationError(
+        "--at cannot be combined with --consistency signed or fresh, because both choose the state to read")
     }
   }
 }

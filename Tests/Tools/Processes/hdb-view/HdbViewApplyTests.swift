@@ -185,7 +185,7 @@ import Testing
 
   @Test func watchReportsChangesOfTheOrder() throws {
     let (ann, bob) = try pair()
-    let watch = try ann.store.command("hdb-view", ["watch", "--json", "--at", "0"]).start()
+    let watch = try ann.store.command("hdb-view", ["watch", "--json", "--at", "0", "--consistency", "local"]).start()
     try ann.fill(5)
     try watch.wait { output, _ in output.contains("model-0004") }
     try bob.fill(8, from: 100)

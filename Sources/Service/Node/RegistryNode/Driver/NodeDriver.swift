@@ -119,6 +119,8 @@ public final class NodeDriver {
   /// Called when ``answers`` has changed, unless the node runs as stages.
   var onAnswer: () -> Void = {}
   private var voteRequestFilter = VoteRequestFilter()
+  /// The unsigned blocks of the view for which votes were last requested on behalf of a follower.
+  private var followedBlocks: Range<UInt64> = 0..<0
   /// The ``StageNote/voteRequestCount``: the stage's own, but in the `peers` stage the sum of the last ones read.
   private var voteRequestCount: UInt64 = 0
   /// Since when writes have waited for the node's turn.
@@ -517,6 +519,15 @@ public final class NodeDriver {
   /// Has the indexers vote at once, since somebody waits for a signature.
   package func requestVotes(at now: UInt64) {
     if noteVoteRequest(at: now), peers == nil { tell(at: now) }
+  }
+
+  /// Has the indexers vote at once if the view has unsigned changes, since a follower of the signed feed waits for them.
+  package func requestVotesForFollower(at now: UInt64) {
+    // Without a majority, the view stays as it is, and further requests would only make the nodes wake each other.
+    guard let view = try? node.base.view(RegistryView.name), view.signedLength < view.length,
+      case let unsigned = view.signedLength..<view.length, exchange(&followedBlocks, with: unsigned) != unsigned
+    else { return }
+    requestVotes(at: now)
   }
 
   /// Sends a request for votes, or leaves it for the next note of this stage.

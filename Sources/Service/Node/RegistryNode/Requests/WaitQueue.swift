@@ -141,9 +141,10 @@ final class WaitQueue {
     let rule = rule(for: entry, at: entry.since)
     if let action = cutOff(request, by: rule, at: entry.since) { return action }
     entries.append(entry)
-    // The question of a quorum read requests votes by itself, and a long poll waits by choice.
+    // The question of a quorum read requests votes by itself.
     switch wait {
     case .signature, .lastingState: driver.requestVotes(at: entry.since)
+    case .changes: driver.requestVotesForFollower(at: entry.since)
     default: break
     }
     return nil
@@ -156,6 +157,7 @@ final class WaitQueue {
     _ = hasExcusedWait()
     snapshot = Snapshot(self)
     let now = now()
+    if entries.contains(where: { $0.wait == .changes }) { driver.requestVotesForFollower(at: now) }
     var finished: [(request: Request, action: Action)] = []
     entries = entries.filter { entry in
       let rule = rule(for: entry, at: now)

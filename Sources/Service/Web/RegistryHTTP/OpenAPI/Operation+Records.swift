@@ -120,7 +120,8 @@ extension Operation {
     operation.answer(
       .ok,
       "An endless stream of server-sent events. Each event has a change "
-        + "as JSON in 'data', and its position in 'id'.",
+        + "as JSON in 'data', and its position in 'id'. "
+        + "Changes arrive once they are signed, unless 'consistency' is 'local'.",
       JSONSchema.text, type: Router.eventStream.fields["Content-Type"] ?? "")
     return operation
   }

@@ -18,7 +18,9 @@ async function follow(onChange) {
         continue
       }
       stream = new AbortController()
-      const reply = await ask('/changes?versions', stream.signal, last ? { 'Last-Event-ID': last } : {})
+      // The page's lists show the node's own state, with the writes that are not signed yet.
+      const path = '/changes?versions&consistency=local'
+      const reply = await ask(path, stream.signal, last ? { 'Last-Event-ID': last } : {})
       if (await needsToken(reply) && !$('gate').hidden) {
         await new Promise((done) => $('gate').addEventListener('submit', done, { once: true }))
         continue
