@@ -88,6 +88,8 @@ public final class CardExchange {
   package var makesBackups = false
   package var lastBackup = LastBackup() { didSet { renewSoon() } }
   package var findVoteObstacle: (_ now: UInt64) -> VoteObstacle? = { _ in nil }
+  /// Returns what the next card confirms about members that write none; nil if the store cannot be read.
+  var makeConfirmations: () -> Confirmations? = { nil }
   var makeCapabilities: (_ now: UInt64) -> NodeCapabilities? = { _ in nil }
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]
@@ -115,12 +117,6 @@ public final class CardExchange {
   /// The cards that the store should hold, and does not hold yet.
   var unsaved: [NodeCard] {
     table.writers.compactMap { table[$0] }.filter { !$0.isSaved }.map(\.card)
-  }
-
-  /// What this node's cards confirm about members that write none.
-  var confirmations: Confirmations {
-    get { author?.confirmations ?? Confirmations() }
-    set { author?.confirmations = newValue }
   }
 
   /// Notes that the store holds the card.
@@ -237,6 +233,7 @@ public final class CardExchange {
 
   private func renew(_ now: UInt64) {
     lastRenewalTime = now
+    if let confirmations = makeConfirmations() { author?.confirmations = confirmations }
     if let card = author?.write(contact, parting: parting, capabilities: makeCapabilities(now)) {
       table.put(card, isNews: true, now: now)
     }

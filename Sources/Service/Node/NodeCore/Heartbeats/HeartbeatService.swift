@@ -35,6 +35,7 @@ package final class HeartbeatService {
     exchange.parting = try? node.divergenceRecord().parting
     exchange.clock = { [unowned node] in node.store.context.clock() }
     exchange.restores = RestoreCheck(node, exchange)
+    exchange.makeConfirmations = { [unowned node] in try? node.confirmations() }
     exchange.makeCapabilities = { [unowned node, unowned exchange] now in
       NodeCapabilities(
         takesTurns: takesTurns, programs: node.application.programs?.list,
@@ -121,7 +122,7 @@ package final class HeartbeatService {
   package func expire(at now: UInt64) -> [NodeEvent] {
     guard let time = exchange.nextDeadline, time <= now else { return [] }
     noteWrites(at: now)
-    exchangeConfirmations()
+    adoptConfirmations()
     exchange.parting = try? node.divergenceRecord().parting
     exchange.expire(at: now)
     keep()
@@ -144,13 +145,12 @@ package final class HeartbeatService {
 
   // MARK: Which operations the members know
 
-  /// Exchanges ``Confirmations``, which say what operations members without cards know: stores the indexers', and sends ours.
-  private func exchangeConfirmations() {
+  /// Stores the indexers' ``Confirmations``, which say what operations members without cards know.
+  private func adoptConfirmations() {
     guard isWriteLockFree, let members = try? node.base.reading({ node.base.info.indexers.map(\.key) }) else { return }
     var heard = Confirmations()
     for member in members { exchange.table[member].map { heard.merge($0.card.confirmations) } }
     // If the store fails, the next exchange of cards tries again.
     try? node.confirm(heard)
-    if let all = try? node.confirmations() { exchange.confirmations = all }
   }
 }
