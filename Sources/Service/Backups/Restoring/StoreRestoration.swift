@@ -81,7 +81,7 @@ package struct StoreRestoration {
         let writers = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
         let node = try open(store)
         if case .writer = mode { try node.follow(writers.old) }
-        try doubtPrivacy(at: node, predecessor: writers.old)
+        try node.doubtPrivacy()
         return try describe(Outcome(node: node, predecessor: writers.old))
       }
     case .newCluster:
@@ -94,7 +94,7 @@ package struct StoreRestoration {
         // Even with --force: if there are other writers, ask them before the node writes.
         if try node.hasOtherWriters() {
           try node.base.beginRecovery()
-          try doubtPrivacy(at: node, predecessor: nil)
+          try node.doubtPrivacy()
           return try describe(Outcome(node: node))
         }
         try close(node, whoseBackupWas: node.privacy())
@@ -109,13 +109,6 @@ package struct StoreRestoration {
         return try describe(Outcome(node: node))
       }
     }
-  }
-
-  /// Closes a restored node until a member says that the database is still public. A JavaScript member never says that, and
-  /// serves everybody anyway, so a node beside such a member stays open.
-  private func doubtPrivacy(at node: RegistryNode, predecessor: Fixed32?) throws {
-    let plain = (try? node.membersIgnoringPrivacy(nil)) ?? []
-    if plain.allSatisfy({ $0 == predecessor }) { try node.doubtPrivacy() }
   }
 
   /// Makes a restored database private that has no other member. It may have become private after the backup, and no node

@@ -162,7 +162,7 @@ package struct NetworkReplication {
         connection.closeSoon()
         return ConnectionRouter([])
       }
-      return ConnectionRouter(job.parts(with: peer, on: connection))
+      return ConnectionRouter([SilentHeartbeats(admission)] + job.parts(with: peer, on: connection))
     }
   }
 

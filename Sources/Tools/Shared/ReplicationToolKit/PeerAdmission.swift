@@ -19,7 +19,7 @@ package final class PeerAdmission: @unchecked Sendable {
   /// - Parameter named: the peers that the user has told the tool to connect to. They may read, as a node's `--peer` may.
   package init(allowed: [Fixed32] = [], named: [Fixed32] = [], to store: Corestore, in directory: String) {
     (self.allowed, self.named) = (Set(allowed), Set(named))
-    gate = allowed.isEmpty ? StoreGate(store, directory: directory) : nil
+    gate = StoreGate(store, directory: directory)
   }
 
   /// Admits everybody.
@@ -32,8 +32,12 @@ package final class PeerAdmission: @unchecked Sendable {
 
   /// The keys that the store's private database keeps out.
   func strangers(among keys: [Fixed32]) -> [Fixed32] {
-    gate?.strangers(among: keys.filter { !named.contains($0) }) ?? []
+    guard allowed.isEmpty, let gate else { return [] }
+    return gate.strangers(among: keys.filter { !named.contains($0) })
   }
+
+  /// See `StoreGate.closedDatabase()`.
+  var closedDatabase: Fixed32? { gate?.closedDatabase() }
 
   /// The connected peers that have lost their permission; none if the last review was only a moment ago.
   package func review(_ keys: [Fixed32], at now: UInt64) -> [Fixed32] {

@@ -18,14 +18,23 @@ package final class StoreGate {
   /// store cannot be read.
   package func strangers(among keys: [Fixed32]) -> [Fixed32] { (try? readStrangers(among: keys)) ?? keys }
 
-  private func readStrangers(among keys: [Fixed32]) throws -> [Fixed32] {
-    guard !keys.isEmpty, try RegistryNode.hasRegistry(store) else { return [] }
+  /// The key of the store's database, unless that database is known to be public.
+  package func closedDatabase() -> Fixed32? { try? readIfClosed(\.base.key) }
+
+  private func readIfClosed<R>(_ body: (RegistryNode) throws -> R) throws -> R? {
+    guard try RegistryNode.hasRegistry(store) else { return nil }
     let reader = try reader ?? Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true))
     self.reader = reader
     return try reader.read {
       // A read-only node keeps the state that it was opened with.
       let node = try RegistryNode(reader)
-      guard try node.privacy().isPrivate || node.identity.privacy?.isPrivate != false else { return [] }
+      return try node.privacy().isPrivate || node.identity.privacy?.isPrivate != false ? body(node) : nil
+    }
+  }
+
+  private func readStrangers(among keys: [Fixed32]) throws -> [Fixed32] {
+    guard !keys.isEmpty else { return [] }
+    return try readIfClosed { node in
       var (roster, grants) = (Roster(), GrantFollower())
       try roster.update(node) { try? node.card(of: $0) }
       let rights = Rights()
@@ -33,6 +42,6 @@ package final class StoreGate {
       if (try? node.isExcluded()) == false { try? grants.update(rights, from: node) }
       let own = [node.serverKeyPair?.publicKey, try? store.keyPair(named: "replicate").publicKey]
       return keys.filter { !own.contains($0) && !roster.has($0) && !rights.last.rights.names($0) }
-    }
+    } ?? []
   }
 }
