@@ -51,7 +51,7 @@ package struct PublicationFilter {
   package func isSecret(_ path: [String], content: KnownSecret.Content) throws -> Bool {
     try
       (KnownSecret.isName(path) || StoredData.possibleOwners(of: path).contains(where: isDataFolder)
-      || KnownSecret.isContent(content))
+      || StoredData.isLargeFile(path, content: content) || KnownSecret.isContent(content))
       && inclusion(path, false) != .byName && !gitIgnore.asksFor(path)
   }
 

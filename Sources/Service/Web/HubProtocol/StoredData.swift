@@ -1,10 +1,12 @@
 import CZstd
+import Hyperdrive
 
 /// Recognises the files of stores and of their backups. Such files are secrets, since they hold a whole database, the
 /// files of its models, or the keys of its node.
 ///
-/// A database and a backup are known by their first bytes. The other files have ordinary names and contents, so they count
-/// only in a *data folder*: a store (`hc-store(5)`) or a repository of snapshots (`hc-backup(5)`).
+/// A database and a backup are known by their first bytes, and a model's large file by its name and size. The other files
+/// have ordinary names and contents, so they count only in a *data folder*: a store (`hc-store(5)`) or a repository of
+/// snapshots (`hc-backup(5)`).
 package enum StoredData {
   /// Marks a repository of snapshots.
   private static let repositoryMarker = "hypertools-repository"
@@ -54,6 +56,14 @@ package enum StoredData {
     }
     return child.hasPrefix("get-") || child.hasPrefix("put-")
       || child.utf8.count >= 64 && child.prefix(64).allSatisfy(\.isHexDigit)
+  }
+
+  /// Whether a file looks like a large content in the folder `files`. This sign needs no data folder, because a client may
+  /// commit hundreds of such files before it reaches the file that shows the folder.
+  static func isLargeFile(_ path: [String], content: KnownSecret.Content) throws -> Bool {
+    guard path.dropLast().last == "files", let name = path.last, name.utf8.count == 64, name.allSatisfy(\.isHexDigit)
+    else { return false }
+    return try content(0)?.byteCount ?? 0 >= Content.ownFileByteCount
   }
 
   /// Whether a file is the database of a store, a backup or a snapshot, whatever its name.
