@@ -43,8 +43,8 @@ final class DrivePeers {
     (named, dht) = (options.peers.map(\.peer), options.dht)
     (self.nodes, self.store, self.storeDirectory) = (nodes, store, storeDirectory)
     (self.pinned, hasNode, dials) = (pinned, member != nil, Dials(named: named))
-    // A peer can also fetch what the store has of the drive. So a model of the store's database goes only to peers that
-    // the database admits, while any other drive may come from anybody.
+    // A download gives peers no blocks, but they hear how long the drive is. So a model of the store's database comes only
+    // from peers that the database admits, while any other drive may come from anybody.
     admission =
       member == nil ? PeerAdmission() : PeerAdmission(named: named.map(\.publicKey), to: store, in: storeDirectory)
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
@@ -154,8 +154,7 @@ final class DrivePeers {
     let goal = ReplicationGoal(log, text: text, isExplicit: true, policy: policy)
     let job = ReplicationJob(
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
-      timeoutMilliseconds: nodes.timeoutMilliseconds, now: TransportLoop.now, byteCount: byteCount)
-    job.isDownload = true
+      timeoutMilliseconds: nodes.timeoutMilliseconds, now: TransportLoop.now, byteCount: byteCount, isDownload: true)
     if let pin = pin(of: log) { job.replicator.core(log.discoveryKey)?.forkLimit = pin.fork }
     (job.dials, job.obstacle) = (dials, obstacle)
     try run(job)

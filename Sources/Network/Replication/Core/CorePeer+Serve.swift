@@ -20,6 +20,9 @@ extension CorePeer {
   // MARK: Requests
 
   private func answer(_ request: RequestMessage, _ server: BlockServer) throws {
+    guard replicator.settings.uploads else {
+      return send(.noData, NoDataMessage(request: request.id, reason: .notAvailable))
+    }
     let state = replicator.state
     if request.request.block != nil && (state.isFrozen || pause != nil && !replicator.settings.allowsPush) { return }
     guard request.fork == state.fork else { return try refuse(request) }

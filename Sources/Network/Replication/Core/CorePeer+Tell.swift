@@ -105,7 +105,8 @@ extension CorePeer {
       .sync,
       SyncMessage(
         fork: state.fork, length: state.length, remoteLength: remote.fork == state.fork ? remote.length : 0,
-        canUpgrade: toldCanUpgrade, downloading: isDownloading, hasManifest: state.hasManifest,
+        canUpgrade: toldCanUpgrade, uploading: replicator.settings.uploads, downloading: isDownloading,
+        hasManifest: state.hasManifest,
         allowPush: toldAllowPush))
   }
 

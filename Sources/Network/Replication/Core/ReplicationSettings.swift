@@ -33,6 +33,9 @@ public struct ReplicationSettings: Sendable {
   package var queueMilliseconds: UInt64 = 250
   /// Whether to fetch long runs of small blocks in ``Sections`` from peers that know them.
   package var asksForSections = false
+  /// Whether peers get any blocks or proofs. A reader gives none: anybody may announce a log in a DHT, also a caller that
+  /// has lost its access to that log.
+  package var uploads = true
   /// Whether to follow a fork that is higher than ours.
   public var followsForks = true
   /// Whether to accept blocks that were not requested.

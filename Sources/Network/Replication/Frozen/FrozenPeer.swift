@@ -142,7 +142,7 @@ final class FrozenPeer {
       !requests.isEmpty
     {
       let request = requests.removeFirst()
-      guard let proof = try prove(request, server) else {
+      guard replicator.settings.uploads, let proof = try prove(request, server) else {
         send(.noData, NoDataMessage(request: request.id, reason: .notAvailable))
         continue
       }

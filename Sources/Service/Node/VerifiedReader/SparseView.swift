@@ -43,7 +43,7 @@ package final class SparseView: @unchecked Sendable {
     provers = Provers(connections)
     (store, core) = try connections.perform {
       var settings = StoreReplicationSettings()
-      settings.opensStoredLogs = false
+      (settings.opensStoredLogs, settings.core.uploads) = (false, false)
       let logs = try directory.map { try Corestore(directory: $0) } ?? Corestore.inMemory()
       let store = StoreReplicator(store: logs, settings: settings)
       return (store, store.activate(try logs.get(key: key), policy: .head))

@@ -29,7 +29,9 @@ final class UntrustedPeers {
 
   init(_ servers: [PeerAddress], over connections: ConnectionPool) throws {
     (self.connections, store) = (connections, try Corestore.inMemory())
-    replicator = StoreReplicator(store: store)
+    var settings = StoreReplicationSettings()
+    settings.core.uploads = false
+    replicator = StoreReplicator(store: store, settings: settings)
     lines = connections.perform {
       servers.map { connections.line(to: $0, persists: servers.count == 1, acceptsAnyKey: $0.lacksKey) }
     }

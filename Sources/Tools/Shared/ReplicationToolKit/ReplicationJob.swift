@@ -31,8 +31,8 @@ package final class ReplicationJob: @unchecked Sendable {
   private let isWhole: Bool
   private let policy: DownloadPolicy
   private let timeoutMilliseconds: UInt64
-  /// Whether the run only fetches, and so need not wait until the peers have all that they want.
-  package var isDownload = false
+  /// Whether the run only fetches: it gives the peers nothing, and does not wait for them.
+  let isDownload: Bool
   /// Makes a live run a server, which gets the logs that are new in the store from this function. It only warns of a
   /// frozen log and of invalid data, since it has other logs and peers.
   package var newGoals: (() throws -> [ReplicationGoal])?
@@ -85,7 +85,7 @@ package final class ReplicationJob: @unchecked Sendable {
   /// - Parameter byteCount: the size of a download, for its progress; nil to show the number of blocks.
   package init(
     store: Corestore, goals: [ReplicationGoal], isWhole: Bool, policy: DownloadPolicy, isLive: Bool,
-    timeoutMilliseconds: UInt64, now: UInt64, byteCount: UInt64? = nil
+    timeoutMilliseconds: UInt64, now: UInt64, byteCount: UInt64? = nil, isDownload: Bool = false
   ) {
     progress = ReplicationProgress(byteCount: byteCount, now: now)
     self.store = store
@@ -93,9 +93,10 @@ package final class ReplicationJob: @unchecked Sendable {
     self.isWhole = isWhole
     self.policy = policy
     self.isLive = isLive
+    self.isDownload = isDownload
     self.timeoutMilliseconds = timeoutMilliseconds
     var settings = StoreReplicationSettings()
-    settings.core.asksForSections = true
+    (settings.core.asksForSections, settings.core.uploads) = (true, !isDownload)
     // The peer must not run out of requests while this side stores what several large reads have brought.
     if !isLive { (settings.core.maximumBytesInFlight, settings.core.gatheringMilliseconds) = (16 << 20, 50) }
     replicator = StoreReplicator(store: store, settings: settings)
