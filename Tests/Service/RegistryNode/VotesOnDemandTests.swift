@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
+import JSON
 import Registry
 import TestSupport
 import Testing
@@ -79,7 +80,9 @@ import Testing
   @Test func aFollowerOfTheSignedFeedEndsTheRest() throws {
     try found()
     try beginRest()
-    let calls = ask("list-entry", #"{"since":"\#(try first.status().signedLength)"}"#, at: cluster.members[1])
+    let next = try #require(cluster.call(at: 1, "list-entry", ["since": "now"])["next"])
+    #expect(try !isAllSigned())
+    let calls = ask("list-entry", next.text(), at: cluster.members[1])
     try cluster.run(0)
     #expect(try isAllSigned())
     withExtendedLifetime(calls) {}

@@ -243,7 +243,7 @@ extension RegistryClient {
         }
         let json = page.removeFirst()
         guard let name = json["name"]?.string, let type = json["type"]?.string,
-          let driveKey = json["driveKey"]?.string.flatMap({ Hex.decode($0) }).flatMap({ Fixed32($0) })
+          let driveKey = json["driveKey"]?.string.flatMap({ try? KeyIdentifier.decode($0) })
         else { throw RPCError(.decodeError, "the server's reply cannot be read: \(json) is not an entry") }
         return Entry(
           name: name, driveKey: driveKey, type: type, description: json["description"]?.string,
