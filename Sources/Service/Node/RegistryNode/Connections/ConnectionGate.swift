@@ -174,8 +174,10 @@ package final class ConnectionGate {
   /// a JavaScript node does for everybody. A node without data waits, since it cannot tell members from strangers yet.
   private var seesPublicDatabase: Bool {
     guard driver.node.base.info.members > 0, let peers = driver.peers else { return false }
-    return driver.cards.hearsOfPublicDatabase
-      || !driver.node.base.isRecovering
-        && roster.cardless.contains { peers.plainHolders(of: $0).contains(where: \.isSource) }
+    if driver.cards.hearsOfPublicDatabase { return true }
+    // A reader that gets in by a permission may have a whole copy, too.
+    let sources = roster.cardless.lazy.flatMap(peers.plainHolders).filter(\.isSource).map(\.server)
+    let rights = rights.last.rights
+    return !driver.node.base.isRecovering && sources.contains { vouched.contains($0) || !rights.names($0) }
   }
 }
