@@ -18,11 +18,11 @@ package enum StoredData {
   /// zstd gives out nothing before it has a whole block, of up to 128 KiB.
   private static let blockByteCount = 129 << 10
 
-  /// What a data folder may contain, beside `files`. A file of the user's own in that folder is no secret.
+  /// The files directly in a data folder. A file of the user's own in that folder is no secret.
   private static let entryNames: Set = [
-    "secrets", "programs", "index", "uploads", "mirrors", "reserve", "jobs", "scrub", "notify", "audit", "audit.gap",
+    "reserve", "jobs", "scrub", "notify", "audit", "audit.gap",
     "conflicts", "conflict-index", "last-backup", "backup.note", "backup-folders", "upstream.note", "upstream.full",
-    "node.lock", "node.protections", "node.new", "node.tentative", "node.refused", repositoryMarker, "snapshots",
+    "node.lock", "node.protections", "node.new", "node.tentative", "node.refused", repositoryMarker,
     "damage",
   ]
   private static let entryPrefixes = [databaseName, "damaged-", "node.log", "node.options", "node.last-run"]
@@ -51,11 +51,17 @@ package enum StoredData {
   }
 
   private static func isEntry(_ name: String, containing child: String?) -> Bool {
-    guard name == "files", let child else {
-      return entryNames.contains(name) || entryPrefixes.contains(where: name.hasPrefix)
+    guard let child else { return entryNames.contains(name) || entryPrefixes.contains(where: name.hasPrefix) }
+    // Models have folders with most of these names, too, so the name of the file must fit as well.
+    switch name {
+    case "secrets", "programs", "mirrors": return true
+    case "index", "uploads": return child.allSatisfy { $0.isNumber || $0 == "-" }
+    case "snapshots": return child.split(separator: ".").dropFirst().starts(with: ["tar", "zst"])
+    case "files":
+      return child.hasPrefix("get-") || child.hasPrefix("put-")
+        || child.utf8.count >= 64 && child.prefix(64).allSatisfy(\.isHexDigit)
+    default: return false
     }
-    return child.hasPrefix("get-") || child.hasPrefix("put-")
-      || child.utf8.count >= 64 && child.prefix(64).allSatisfy(\.isHexDigit)
   }
 
   /// Whether a file looks like a large content in the folder `files`. This sign needs no data folder, because a client may
