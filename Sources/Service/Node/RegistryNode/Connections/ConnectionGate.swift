@@ -12,10 +12,12 @@ package final class ConnectionGate {
   package final class Pass {
     package let isAdmitted: Bool
     fileprivate let key: Fixed32
+    /// Whether the node admitted everybody when the connection began.
+    fileprivate let isFree: Bool
     fileprivate let close: () -> Void
 
-    fileprivate init(_ key: Fixed32, isAdmitted: Bool, close: @escaping () -> Void) {
-      (self.key, self.isAdmitted, self.close) = (key, isAdmitted, close)
+    fileprivate init(_ key: Fixed32, isAdmitted: Bool, isFree: Bool, close: @escaping () -> Void) {
+      (self.key, self.isAdmitted, self.isFree, self.close) = (key, isAdmitted, isFree, close)
     }
   }
 
@@ -107,7 +109,8 @@ package final class ConnectionGate {
     followStore()
     // The roster of the last review may lack a new member, or have one that was removed since.
     if isClosed { update() }
-    let pass = Pass(key, isAdmitted: admits(key, isClosed ? rights.current.rights : rights.last.rights), close: close)
+    let isAdmitted = admits(key, isClosed ? rights.current.rights : rights.last.rights)
+    let pass = Pass(key, isAdmitted: isAdmitted, isFree: !isClosed, close: close)
     watches.append(Watch(pass: pass))
     return pass
   }
@@ -175,9 +178,9 @@ package final class ConnectionGate {
   private var seesPublicDatabase: Bool {
     guard driver.node.base.info.members > 0, let peers = driver.peers else { return false }
     if driver.cards.hearsOfPublicDatabase { return true }
-    // A reader that gets in by a permission may have a whole copy, too.
-    let sources = roster.cardless.lazy.flatMap(peers.plainHolders).filter(\.isSource).map(\.server)
-    let rights = rights.last.rights
-    return !driver.node.base.isRecovering && sources.contains { vouched.contains($0) || !rights.names($0) }
+    guard !driver.node.base.isRecovering else { return false }
+    // A reader that has got in by a permission may have a whole copy, too.
+    let witnesses = vouched.union(roster.servers + watches.compactMap(\.pass).filter(\.isFree).map(\.key))
+    return roster.cardless.lazy.flatMap(peers.plainHolders).contains { $0.isSource && witnesses.contains($0.server) }
   }
 }
