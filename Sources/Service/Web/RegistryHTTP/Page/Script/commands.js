@@ -127,7 +127,8 @@ function driveCommand({ entry: { name }, version, revision }, { server, remark }
   const source = shellWord('model:' + name + (version ? '@' + ref : ''))
   const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
   const doubt = line && !version ? 'This command works only if the node has the drive. ' : ''
-  const key = line && nodeState && (nodeState.private || nodeState.private === null) ? 'Add --identity FILE, with a key that may read. ' : ''
+  const isClosed = nodeState && (nodeState.private || nodeState.private === null)
+  const key = line && isClosed ? 'Add --identity FILE, with a key that may read. ' : ''
   return { title: 'hc-drive', line, remark: doubt + key + (remark || '') }
 }
 
