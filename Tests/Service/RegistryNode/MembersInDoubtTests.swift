@@ -52,7 +52,8 @@ import Testing
     try cluster.members[1].node.confirm(Confirmations([silent]))
     #expect(try cluster.members[1].driver.doubt(about: deletion) == nil)
     #expect(try cluster.run { try own[0].node.doubt(about: deletion) == nil })
-    #expect(try cluster.members[0].node.confirmations().knows(silent, DatabaseOperation.Common.resolve.rawValue))
+    let resolve = DatabaseOperation.Common.resolve.rawValue
+    #expect(try cluster.run { try own[0].node.confirmations().knows(silent, resolve) })
   }
 
   /// Just after a start, no cards have arrived yet, but the store says which operations the nodes support.
