@@ -188,9 +188,10 @@ public final class RunningCommand {
     return time.tv_sec * 1000 + time.tv_nsec / 1_000_000
   }
 
-  /// The environment of the test without settings that would change what the tools do.
+  /// The environment of the test without settings that would change what the tools do. Calls wait five times longer for a
+  /// majority, since a busy machine can hold a node up for seconds.
   private static let inheritedEnvironment: [String: String] = {
-    var variables: [String: String] = [:]
+    var variables = ["HYPERTOOLS_TEST_PATIENCE": "5"]
     var entry = environ
     while let text = entry.pointee {
       let parts = String(cString: text).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -21,6 +21,7 @@ public enum HTTPStatus: Int, Sendable {
   case ok = 200
   case created = 201
   case accepted = 202
+  case nonAuthoritative = 203
   case noContent = 204
   case partial = 206
   case found = 302

@@ -4,7 +4,8 @@ package import Definitions
 /// The options of a call, sent as a prefix of its method:
 /// `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/][expect/]METHOD`. A resolved key has `id` in place of `key`.
 ///
-/// They are part of the method's name so that a node that does not know them refuses the call.
+/// They are part of the method's name so that a node that does not know them refuses the call. The consistency `current` is
+/// written `settled/current`: the refusal of a node of release 0.6.0 then quotes other words than that of a JavaScript server.
 package struct CallOptions: Sendable, Hashable {
   /// The error context that marks a refusal as replayed from an earlier write with the same idempotency key.
   package static let replayedContext = "replayed"
@@ -15,8 +16,20 @@ package struct CallOptions: Sendable, Hashable {
   package var key: WriteKey?
   /// Whether the caller understands an ``Expectation`` in place of a plain ticket.
   package var asksForExpectation = false
+  /// Whether later writes of the same caller must not overtake this one. It is sent as `current-in-order`.
+  package var keepsOrder = false
+  /// False for a caller that sends a plain method name, and expects the method's plain reply.
+  package private(set) var isStated = true
+
+  /// No options at all, as the workshop's JavaScript client calls. A node then applies its own defaults to methods about records.
+  package static let unstated = {
+    var options = CallOptions(.current)
+    (options.keepsOrder, options.isStated) = (true, false)
+    return options
+  }()
 
   private static let expectTerm = "expect/"
+  private static let currentTerms = (single: "current", inOrder: "current-in-order")
 
   package init(_ consistency: Consistency = .local, id: WriteID? = nil, key: WriteKey? = nil) {
     (self.consistency, self.id, self.key) = (consistency, id, key)
@@ -24,13 +37,22 @@ package struct CallOptions: Sendable, Hashable {
 
   package var countsOnce: Bool { id != nil || key != nil }
 
+  /// Whether a successful call returns a ``MarkedReply``.
+  package var hasMarkedReply: Bool { consistency == .current && isStated }
+
   /// Removes the options from a method name. A malformed prefix stays, and so makes the method unknown.
   package init(takenFrom method: inout String) {
     self.init()
     guard method.utf8.contains(UInt8(ascii: "/")) else { return }
-    var parts = method.split(separator: "/", maxSplits: 7, omittingEmptySubsequences: false)[...]
-    if let named = (Consistency.all + [.settled]).first(where: { $0.description == parts[0] }) {
+    var parts = method.split(separator: "/", maxSplits: 8, omittingEmptySubsequences: false)[...]
+    if let named = [Consistency.local, .signed, .fresh, .settled].first(where: { $0.description == parts[0] }) {
       consistency = named
+      parts.removeFirst()
+    }
+    if consistency == .settled, parts.count > 1, let word = parts.first,
+      word == Self.currentTerms.single || word == Self.currentTerms.inOrder
+    {
+      (consistency, keepsOrder) = (.current, word == Self.currentTerms.inOrder)
       parts.removeFirst()
     }
     func take(_ word: String) -> (bytes: [UInt8], number: UInt64)? {
@@ -55,11 +77,24 @@ package struct CallOptions: Sendable, Hashable {
     self.init(takenFrom: &name)
   }
 
+  /// Whether an "unknown method" message is that of a node which has understood all options before `current`.
+  package static func lacksOnlyCurrent(_ message: String) -> Bool {
+    let word = message.split(separator: "'").dropFirst().joined().prefix { $0 != "/" }
+    return word == currentTerms.single || word == currentTerms.inOrder
+  }
+
   package func method(_ name: String) -> String {
-    guard self != CallOptions() else { return name }
+    guard isStated else { return name }
+    guard self != CallOptions() else { return RegistryMethod.isAboutRecords(name) ? "\(consistency)/\(name)" : name }
     let once = id.map { "once/\(Hex.encode($0.series))/\($0.number)/" } ?? ""
     let keyed = key.map { "\($0.isResolved ? "id" : "key")/\(Hex.encode($0.hash))/\($0.number)/" } ?? ""
     let expect = asksForExpectation ? Self.expectTerm : ""
-    return (consistency == .local ? "" : "\(consistency)/") + once + keyed + expect + name
+    let level =
+      switch consistency {
+      case .local: ""
+      case .current: "settled/\(keepsOrder ? Self.currentTerms.inOrder : Self.currentTerms.single)/"
+      default: "\(consistency)/"
+      }
+    return level + once + keyed + expect + name
   }
 }

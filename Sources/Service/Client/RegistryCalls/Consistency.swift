@@ -1,5 +1,10 @@
 /// Which state of the database a read shows (docs/06-consistency.md).
 public struct Consistency: Hashable, Sendable, CustomStringConvertible {
+  /// The default: a fresh state with all writes that the node had stored before the read. If a majority does not confirm such a
+  /// state in time, the read shows the node's own state, and is marked as unconfirmed.
+  ///
+  /// A write with this consistency follows ``WriteWait/auto``.
+  public static let current = Consistency(kind: .current)
   /// All that the node has applied. What is not signed yet may still change.
   public static let local = Consistency(kind: .local)
   /// Only what a majority of the indexers has signed. It never changes, but it may be old.
@@ -11,7 +16,7 @@ public struct Consistency: Hashable, Sendable, CustomStringConvertible {
   /// reads, a signed state is enough.
   package static let settled = Consistency(kind: .settled)
 
-  private enum Kind: String { case local, signed, fresh, settled }
+  private enum Kind: String { case current, local, signed, fresh, settled }
   private let kind: Kind
 
   /// The name of the level, as users write it.
@@ -19,10 +24,10 @@ public struct Consistency: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Consistency {
-  package static let all: [Consistency] = [.local, .signed, .fresh]
+  package static let all: [Consistency] = [.current, .local, .signed, .fresh]
 
   package struct UnknownName: Error, CustomStringConvertible {
-    package var description: String { "expected local, signed or fresh" }
+    package var description: String { "expected current, local, signed or fresh" }
   }
 
   package init(named name: String) throws(UnknownName) {

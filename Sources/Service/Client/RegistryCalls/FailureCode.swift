@@ -80,6 +80,9 @@ package enum FailureCode: String, CaseIterable, Sendable {
       self)
   }
 
+  /// Whether this answer of the method `outcome` is final. After any other failure, the write may still take effect.
+  package var isOutcome: Bool { kind == .refusal && self != .notWritable && self != .notAuthorized }
+
   /// Whether a newer schema might have given the call another answer.
   package var dependsOnSchema: Bool { [.unknownMethod, .otherSchema, .undecodable, .badRequest].contains(self) }
 

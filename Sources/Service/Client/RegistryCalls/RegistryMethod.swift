@@ -57,7 +57,13 @@ public struct RegistryMethod: Sendable {
 
   /// Whether a method may change the database that has it.
   package static func writes(_ name: String) -> Bool {
-    named(name).map { $0.need != .read } ?? DatabaseMethod.writes(name)
+    named(name).map { $0.need != .read } ?? (name != NodeMethod.writeTerms.rawValue && DatabaseMethod.writes(name))
+  }
+
+  /// Whether the name alone shows that a method reads or writes records. An operation of a schema can have any name.
+  package static func isAboutRecords(_ name: String) -> Bool {
+    ["put-", "get-", "list-", "patch-", "delete-"].contains { name.utf8.starts(with: $0.utf8) }
+      || [NodeMethod.write.rawValue, "ensure-entry", Renaming.method].contains(name)
   }
 
   /// The longest name, type or owner of a new entry, in bytes. They are keys of the database, which every search

@@ -39,22 +39,35 @@ final class FailoverCaller: CallTarget, Sendable {
   func answer(_ name: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
     let writes =
       Self.split(name).method == RegistryMethod.waitSigned && request.isEmpty ? unsigned.withLock { $0 } : [:]
-    guard !writes.isEmpty else { return try await call(name, request) }
+    guard !writes.isEmpty else { return try await marked(name, request).reply.reply }
     for (server, write) in writes {
       var status = write.status
-      if status == nil { status = try await call(NodeMethod.status.rawValue, [], onlyAt: server) }
-      _ = try await call(name, status ?? [])
+      if status == nil { status = try await failingOver(NodeMethod.status.rawValue, [], onlyAt: server).reply.reply }
+      _ = try await marked(name, status ?? [])
       unsigned.withLock { if $0[server] === write { $0[server] = nil } }
     }
     return []
   }
 
-  private func call(_ name: String, _ request: [UInt8], onlyAt fixed: Int? = nil) async throws(RPCError) -> [UInt8] {
+  func marked(_ name: String, _ request: [UInt8]) async throws(RPCError) -> NegotiatedReply {
+    try await failingOver(name, request)
+  }
+
+  private func failingOver(
+    _ name: String, _ request: [UInt8], onlyAt fixed: Int? = nil
+  ) async throws(RPCError) -> NegotiatedReply {
     let (start, count) = (TransportLoop.now, fixed == nil ? connections.servers.count : 1)
     var left: UInt64 { timeoutMilliseconds - min(timeoutMilliseconds, TransportLoop.now - start) }
-    let (method, options) = Self.split(name)
-    let repeatability = Repeatability(name, request, in: schema.definition)
+    var (method, options) = Self.split(name)
+    var repeatability = Repeatability(name, request, in: schema.definition)
+    // A late first attempt could undo a later write, so such a caller repeats a write only under an id.
+    let isCareful =
+      count > 1 && RegistryMethod.writes(method) && [.current, .settled].contains(options.consistency)
+      && NodeMethod(rawValue: method).map { $0 == .write } != false
+    if isCareful, !options.countsOnce { repeatability = .never }
+    var (needsTerms, hasOwnID) = (isCareful && !options.countsOnce, false)
     var rotation = ServerRotation(count: count, startingAt: fixed == nil ? connections.current : 0)
+    var search = MajoritySearch<Int>(serverCount: count)
     var generator = SystemRandomNumberGenerator()
     // A later STOPPING must not hide that an earlier attempt may have been applied.
     var doubt: RPCError?
@@ -62,18 +75,41 @@ final class FailoverCaller: CallTarget, Sendable {
       let server = fixed ?? rotation.current
       var (failure, reason) = (RetryPolicy.Failure.unreachable, RPCError.closed)
       if let client = try? await connections.connection(to: server) {
-        let limit = max(1, repeatability == .never ? left : min(left, Self.attemptMilliseconds))
-        do throws(RPCError) { return try await attempt(name, request, client, server, within: limit) } catch {
+        var hasSent = false
+        do throws(RPCError) {
+          if isCareful {
+            let terms = try await terms(of: client, within: max(1, min(left, Self.attemptMilliseconds)))
+            guard terms.standing == .final || search.settles(for: server) else { throw .lacksMajority }
+            if exchange(&needsTerms, with: false), WriteTerms(terms.reply).allowsIDs {
+              let series = (0..<WriteID.seriesSize).map { _ in UInt8.random(in: 0...255) }
+              (options.id, repeatability, hasOwnID) = (WriteID(series: series, number: 0), .always, true)
+            }
+          }
+          hasSent = true
+          let limit = max(1, repeatability == .never ? left : min(left, Self.attemptMilliseconds))
+          let answer = try await attempt(options.method(method), request, client, server, within: limit)
+          if RegistryMethod.writes(method) || answer.reply.standing == .final || search.settles(for: server) {
+            return answer
+          }
+          throw .lacksMajority
+        } catch {
+          // A command of `rpc-serve --exec` takes no id.
+          if hasOwnID, error.code == .unknownMethod {
+            (options.id, repeatability, hasOwnID) = (nil, .never, false)
+            continue
+          }
           (failure, reason) = (RetryPolicy.Failure(error), error)
           if !failure.isAnswer, error != .cancelled { connections.discard(client, of: server) }
+          if error == .lacksMajority || !hasSent && !failure.isAnswer { failure = .unreachable }
         }
       }
+      search.noteTried(server)
       guard !Task.isCancelled else { throw .cancelled }
       guard !connections.isClosed else { throw reason }
       if failure.mayHaveBeenApplied, RegistryMethod.writes(method) { doubt = reason }
       let action = RetryPolicy.action(
         after: failure, repeatability, millisecondsLeft: left, hasUntriedServer: rotation.failureCount + 1 < count,
-        waits: options.consistency == .settled || RegistryMethod.waits(method))
+        waits: options.consistency == .settled || RegistryMethod.waits(method) && options.consistency != .current)
       if action != .done || failure == .noAnswer { connections.failOver(from: server) }
       if action != .done {
         rotation.failed(isFinal: false)
@@ -83,24 +119,45 @@ final class FailoverCaller: CallTarget, Sendable {
     }
   }
 
+  /// The server's ``WriteTerms``. A server that refuses the question, such as one in JavaScript, gets the write without an id.
+  private func terms(of client: RPCClient, within limit: UInt64) async throws(RPCError) -> MarkedReply {
+    do {
+      return try await NegotiatedReply(CallOptions(.current).method(NodeMethod.writeTerms.rawValue)) {
+        (name) throws(RPCError) in
+        try await client.callUnlessCancelled(name, [], timeoutMilliseconds: limit)
+      }.reply
+    } catch {
+      guard error.kind != .unavailable, error != .cancelled else { throw error }
+      return MarkedReply(.final, [])
+    }
+  }
+
   private func attempt(
     _ name: String, _ request: [UInt8], _ client: RPCClient, _ server: Int, within limit: UInt64
-  ) async throws(RPCError) -> [UInt8] {
+  ) async throws(RPCError) -> NegotiatedReply {
     let (method, options) = Self.split(name)
     let writes = RegistryMethod.writes(method)
-    let (reply, status): ([UInt8], [UInt8]?) =
-      writes && options.consistency == .settled
-      ? try await callWithStatus(name, request, client, within: limit)
-      : (try await client.callUnlessCancelled(name, request, timeoutMilliseconds: limit), nil)
+    var status: [UInt8]?
+    let answer = try await NegotiatedReply(name) { (name) throws(RPCError) in
+      guard writes, Self.split(name).options.consistency == .settled else {
+        return try await client.callUnlessCancelled(name, request, timeoutMilliseconds: limit)
+      }
+      let both = try await callWithStatus(name, request, client, within: limit)
+      status = both.1
+      return both.0
+    }
+    // The caller of a write with a ticket learns the outcome by that ticket.
+    let isUnknownToOthers = answer.reply.standing == .unconfirmed || answer.standsIn || options.consistency != .current
+    guard writes, isUnknownToOthers else { return answer }
     // Tasks resume in any order, so of two statuses neither is known to cover both writes.
-    if writes { unsigned.withLock { $0[server] = StoredWrite(status: $0[server] == nil ? status : nil) } }
-    if writes, confirming.withLock({ $0.insert(server).inserted }) {
+    unsigned.withLock { $0[server] = StoredWrite(status: $0[server] == nil ? status : nil) }
+    if confirming.withLock({ $0.insert(server).inserted }) {
       Task { [weak self] in
         try? await Task.sleep(for: .seconds(1))
         await self?.forgetSignedWrites(at: server, client)
       }
     }
-    return reply
+    return answer
   }
 
   /// Forgets a server's writes once they are signed, so that a later `wait-signed` does not depend on that server.

@@ -1,19 +1,7 @@
 package import JSON
-package import ProtomuxRPC
+import ProtomuxRPC
 package import RegistryCalls
 import Synchronization
-package import Transport
-
-/// A node, in this process or at the end of a connection.
-package protocol CallTarget {
-  func answer(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8]
-}
-
-extension RPCClient: CallTarget {
-  package func answer(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
-    try await callUnlessCancelled(method, request)
-  }
-}
 
 /// Makes the calls of one program to one node with JSON, also those of methods that are binary. It keeps the node's definition.
 package final class JSONCalls: Sendable {
@@ -25,7 +13,7 @@ package final class JSONCalls: Sendable {
   package var definition: Definition? { last.withLock { $0 } }
 
   /// - Parameter name: the method, with its call options.
-  package func call(_ name: String, _ request: JSON, to node: any CallTarget) async throws(RPCError) -> JSON {
+  package func call(_ name: String, _ request: JSON, to node: any CallTarget) async throws -> JSON {
     var bare = name
     let options = CallOptions(takenFrom: &bare)
     var binary = RegistryMethod.named(bare)
@@ -37,13 +25,20 @@ package final class JSONCalls: Sendable {
     if binary != nil, EntryQuery.isNeeded(bare, request) {
       let query: JSON
       do { query = try EntryQuery.request(request) } catch {
-        throw .requestFailed(RPCError.Cause("\(error)", code: FailureCode.badRequest.rawValue))
+        throw RPCError.requestFailed(RPCError.Cause("\(error)", code: FailureCode.badRequest.rawValue))
       }
-      return EntryQuery.reply(try await call(options.method(EntryQuery.sentMethod), query, to: node))
+      return try await UnconfirmedRead.converting {
+        try await call(options.method(EntryQuery.sentMethod), query, to: node)
+      } with: {
+        EntryQuery.reply($0)
+      }
     }
-    let reply = try await node.answer(name, Self.bytes(of: request, for: binary))
-    if bare == NodeMethod.describe.rawValue { keep(reply) }
-    return try Self.json(of: reply, from: binary)
+    return try await UnconfirmedRead.converting {
+      try await node.call(name, Self.bytes(of: request, for: binary))
+    } with: { reply in
+      if bare == NodeMethod.describe.rawValue { keep(reply) }
+      return try Self.json(of: reply, from: binary)
+    }
   }
 
   func describe(_ node: any CallTarget) async throws(RPCError) {

@@ -45,6 +45,11 @@ package struct ListPages: Sendable {
     (phase, restartsLeft) = query["at"]?.isNull == false ? (.pages, 0) : (.firstPage, 3)
   }
 
+  private var showsStoredWrites: Bool { consistency == .local || consistency == .current }
+
+  /// The consistency of ``call``. A page at a position shows the same records whatever a majority says.
+  package var callConsistency: Consistency { phase == .pages && consistency == .current ? .local : consistency }
+
   /// The next call; nil at the end of the list.
   package var call: Call? {
     switch phase {
@@ -55,7 +60,7 @@ package struct ListPages: Sendable {
       guard let pageSize else { return .page(["count": .object(request)]) }
       request["limit"] = .integer(Int64(max(1, min(limit - count, pageSize))))
       return .page(.object(request))
-    case .position where consistency == .local: return .position(["since": "stored"])
+    case .position where showsStoredWrites: return .position(["since": "stored"])
     case .position, .signedPosition: return .position(["since": "now"])
     case .signatures: return .signatures
     case .end: return nil
@@ -85,7 +90,7 @@ package struct ListPages: Sendable {
   /// Takes the failure of ``call``, and returns whether the list goes on.
   package mutating func recover(from code: FailureCode?) -> Bool {
     switch (phase, code) {
-    case (.position, .badRequest) where consistency == .local: phase = .signatures
+    case (.position, .badRequest) where showsStoredWrites: phase = .signatures
     // A node that is no member any more has nothing left to be signed.
     case (.signatures, .notWritable): phase = .signedPosition
     case (.pages, .stateGone) where restartsLeft > 0 && (count == 0 || holdsRecordsBack):

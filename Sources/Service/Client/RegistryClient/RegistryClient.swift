@@ -7,7 +7,8 @@ public import Transport
 
 /// A connection to a node of a registry, or of another database.
 ///
-/// All methods throw an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
+/// Without a majority, a write of records throws ``AcceptedWrite``, and a read of records throws ``UnconfirmedRead``. Any other
+/// failure is an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
 /// `channelClosed`, after which it is unknown whether the call was carried out. That is unknown, too, when they end because
 /// their task is cancelled. The error's `kind` tells these apart.
 ///
@@ -89,21 +90,23 @@ public struct RegistryClient: Sendable {
   }
 
   /// Adds an entry, or replaces the one with its name.
-  public func put(_ entry: Entry) async throws(RPCError) { _ = try await send("put-entry", entry.encoded()) }
+  public func put(_ entry: Entry, wait: WriteWait = .auto) async throws {
+    try await write("put-entry", entry.encoded(), wait)
+  }
 
   /// Puts an entry unless the registry holds exactly that entry already.
-  public func ensure(_ entry: Entry) async throws(RPCError) {
-    _ = try await send("ensure-entry", entry.encoded())
+  public func ensure(_ entry: Entry, wait: WriteWait = .auto) async throws {
+    try await write("ensure-entry", entry.encoded(), wait)
   }
 
   /// Deletes the entry with a name, if there is one.
-  public func delete(_ name: String) async throws(RPCError) {
-    _ = try await send("delete-entry", EntryName(name).encoded())
+  public func delete(_ name: String, wait: WriteWait = .auto) async throws {
+    try await write("delete-entry", EntryName(name).encoded(), wait)
   }
 
   /// Gives an entry another name. It has no effect if another node takes that name first.
-  public func rename(_ name: String, to newName: String) async throws(RPCError) {
-    _ = try await send("rename-entry", Renaming(name, to: newName).encoded())
+  public func rename(_ name: String, to newName: String, wait: WriteWait = .auto) async throws {
+    try await write("rename-entry", Renaming(name, to: newName).encoded(), wait)
   }
 
   /// Returns when all that the node has stored so far is final and signed. No later write, at any node, can then come
@@ -113,18 +116,18 @@ public struct RegistryClient: Sendable {
   public func waitUntilSigned() async throws(RPCError) { try await waitUntilSigned(.null) }
 
   /// The entry with a name; nil when there is none.
-  public func get(_ name: String) async throws(RPCError) -> Entry? {
-    try await call("get-entry", EntryName(name), EntryResult.self).entry
+  public func get(_ name: String) async throws -> Entry? {
+    try await read("get-entry", EntryName(name)) { (result: EntryResult) in result.entry }
   }
 
   /// The entry of a drive; nil when there is none.
-  public func get(driveKey: Fixed32) async throws(RPCError) -> Entry? {
-    try await call("get-entry-by-drive-key", DriveKey(driveKey), EntryResult.self).entry
+  public func get(driveKey: Fixed32) async throws -> Entry? {
+    try await read("get-entry-by-drive-key", DriveKey(driveKey)) { (result: EntryResult) in result.entry }
   }
 
   /// One page of entries.
-  public func list(_ request: ListRequest = ListRequest()) async throws(RPCError) -> ListResponse {
-    try await call("list-entries", request, ListResponse.self)
+  public func list(_ request: ListRequest = ListRequest()) async throws -> ListResponse {
+    try await read("list-entries", request) { (page: ListResponse) in page }
   }
 
   /// All entries that a request selects, from one state. They are fetched page by page.
@@ -132,7 +135,8 @@ public struct RegistryClient: Sendable {
 
   /// The state of the node and its registry.
   public func status() async throws(RPCError) -> Status {
-    try decode(await send("status", []), Status.self)
+    let consistency = options.consistency == .current ? .local : options.consistency
+    return try decode(await target.answer(CallOptions(consistency).method("status"), []), Status.self)
   }
 
   /// Lets the node with this local key write. Needs the right `admin`.
@@ -157,21 +161,21 @@ public struct RegistryClient: Sendable {
 
   /// Calls a method with JSON, such as `get-order` of a database of your own. A binary one is translated.
   ///
-  /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
+  /// - Returns: the reply; null when there is none.
   @discardableResult
-  public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
+  public func call(_ method: String, json request: JSON = [:]) async throws -> JSON {
     // Only the schema tells a plain put, which may be repeated, from a program's operation.
     if let failover, jsonCalls.definition == nil, Repeatability(method, []) == .never {
       do { try await jsonCalls.describe(failover) } catch { if error.kind == .unavailable { throw error } }
     }
-    return try await options.call(method, json: request) { (name) throws(RPCError) in
-      try await jsonCalls.call(name, request, to: target)
+    return try await options.call(method, json: request, wait: .auto) {
+      try await jsonCalls.call($0, request, to: target)
     }
   }
 
   /// Returns when a write is final and holds.
   ///
-  /// - Parameter reply: what ``call(_:json:)`` has returned for it. Any node knows a ticket; for null, ask the same one.
+  /// - Parameter reply: what the write has returned, or the ticket of its ``AcceptedWrite``. Any node knows a ticket; for null, ask the same one.
   /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
   public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
     let (method, request) = Self.call(awaiting: reply)
@@ -191,16 +195,27 @@ public struct RegistryClient: Sendable {
     connection.close()
   }
 
-  private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
-    try await options.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
-      try await target.answer(name, request)
+  private func send(_ method: String, _ request: [UInt8], _ wait: WriteWait = .auto) async throws -> [UInt8] {
+    try await options.call(method, request, wait: wait, isReplay: { Decision($0)?.isReplay == true }) {
+      try await target.call($0, request)
     } ?? []
   }
 
-  private func call<Reply: CompactDecodable>(
-    _ method: String, _ request: some CompactEncodable, _ reply: Reply.Type
-  ) async throws(RPCError) -> Reply {
-    try decode(await send(method, request.encoded()), reply)
+  private func write(_ method: String, _ request: [UInt8], _ wait: WriteWait) async throws {
+    guard wait == .signed else { return _ = try await send(method, request, wait) }
+    let client = isolatingWrites()
+    let reply = try await client.send(method, request, wait)
+    try await client.waitUntilSigned((try? JSON(parsingExactly: reply)) ?? .null)
+  }
+
+  private func read<Reply: CompactDecodable, Answer: Sendable>(
+    _ method: String, _ request: some CompactEncodable, _ answer: (Reply) -> Answer
+  ) async throws -> Answer {
+    try await UnconfirmedRead.converting {
+      try await send(method, request.encoded())
+    } with: {
+      answer(try decode($0, Reply.self))
+    }
   }
 
   private func decode<Reply: CompactDecodable>(_ bytes: [UInt8], _ reply: Reply.Type) throws(RPCError) -> Reply {
@@ -220,6 +235,7 @@ extension RegistryClient {
 
     public struct Iterator: AsyncIteratorProtocol {
       let client: RegistryClient
+      let request: ListRequest
       var pages: ListPages
       var page: ArraySlice<JSON> = []
 
@@ -230,15 +246,17 @@ extension RegistryClient {
           ("after", request.after),
         ]
         for case (let name, let text?) in texts { query[name] = .string(text) }
-        self.client = client
+        (self.client, self.request) = (client, request)
         pages = ListPages(query, limit: .max, pageSize: request.effectiveLimit, client.options.consistency)
       }
 
-      public mutating func next() async throws(RPCError) -> Entry? {
+      public mutating func next() async throws -> Entry? {
         while page.isEmpty {
           guard let call = pages.call else { return nil }
-          do { page = pages.take(try await reply(to: call)) } catch {
+          do { page = pages.take(try await reply(to: call)) } catch let error as RPCError {
             guard pages.recover(from: FailureCode(error.cause?.code)) else { throw error }
+          } catch is UnconfirmedRead {
+            throw UnconfirmedRead(client.reading(.local).entries(request))
           }
         }
         let json = page.removeFirst()
@@ -250,8 +268,9 @@ extension RegistryClient {
           owner: json["owner"]?.string)
       }
 
-      private func reply(to call: ListPages.Call) async throws(RPCError) -> JSON {
-        switch call {
+      private func reply(to call: ListPages.Call) async throws -> JSON {
+        let client = client.reading(pages.callConsistency)
+        return switch call {
         case .page(let request): try await client.call(EntryQuery.method, json: request)
         case .position(let request): try await client.call(EntryQuery.sentMethod, json: request)
         case .signatures: try await client.call(NodeMethod.waitSigned.rawValue)

@@ -18,7 +18,9 @@ extension ConfiguredAccess {
     guard !keys.isEmpty else { return try await send(method, asked, wait) }
     func request(_ consistency: Consistency) async throws -> (json: JSON, holds: Bool) {
       let stored: [Int: JSON] = try await withThrowingTaskGroup(of: (Int, JSON).self) { group in
-        for (index, method, key) in keys { group.addTask { (index, try await read(method, key, consistency)) } }
+        for (index, method, key) in keys {
+          group.addTask { (index, try await readEvenIfUnconfirmed(method, key, consistency)) }
+        }
         return try await group.reduce(into: [:]) { $0[$1.0] = $1.1.isNull ? nil : $1.1 }
       }
       let json = try RecordChange.json(changes, in: definition, stored: stored)
@@ -37,7 +39,7 @@ extension ConfiguredAccess {
       access.options.resolvedID =
         (try? WriteKey(key).id(of: .changes(definition.changes(asked, .blank))))
         ?? WriteID(key: Array(key.utf8), method: method, request: asked.utf8())
-      return try await access.send(method, request(wait.isSigned ? .settled : .local).json, asked: asked, wait)
+      return try await access.send(method, request(wait.consistency).json, asked: asked, wait)
     }
     var next = try await request(.local)
     while true {
@@ -63,7 +65,7 @@ extension ConfiguredAccess {
     var (failed, repeatCount) = (JSON.null, 0)
     while true {
       var stored = try await read("get-\(name)", key, .local)
-      if stored.isNull, wait.isSigned { stored = try await read("get-\(name)", key, .settled) }
+      if stored.isNull, wait != .stored { stored = try await read("get-\(name)", key, wait.consistency) }
       guard !stored.isNull else {
         throw RPCError.requestFailed(.init("There is no \(name) \(key)", code: FailureCode.noSuchRecord.rawValue))
       }

@@ -20,13 +20,15 @@ struct ConfiguredAccess: DatabaseAccess {
     }
   }
 
-  func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON {
-    try await call(method, request, asked: request, waits: false)
+  func call(_ method: String, json request: JSON) async throws -> JSON {
+    try await call(method, request, asked: request, .auto)
   }
 
-  private func call(_ method: String, _ request: JSON, asked: JSON, waits: Bool) async throws(RPCError) -> JSON {
-    try await options.call(method, json: asked, waits: waits) { (name) throws(RPCError) in
-      try await database.call(name, json: request)
+  private func call(_ method: String, _ request: JSON, asked: JSON, _ wait: WriteWait) async throws -> JSON {
+    try await options.call(method, json: asked, wait: wait) { name in
+      // The database would apply its own defaults to a plain name.
+      let isPlainWrite = name == method && !name.contains("/") && RegistryMethod.writes(name)
+      return try await database.call(isPlainWrite ? "\(Consistency.local)/\(name)" : name, json: request)
     }
   }
 
@@ -36,28 +38,29 @@ struct ConfiguredAccess: DatabaseAccess {
   func read(_ method: String, _ request: JSON = [:], _ consistency: Consistency? = nil) async throws -> JSON {
     var access = self
     if let consistency { access.options.consistency = consistency }
-    do throws(RPCError) { return try await access.call(method, json: request) } catch {
-      guard error.code == .unknownMethod, consistency == .settled else { throw error.orCancellation }
+    do { return try await access.call(method, json: request) } catch let error as RPCError {
+      throw error.orCancellation
     }
-    // A JavaScript server knows no consistency, and judges by its own state.
-    return try await read(method, request, .local)
+  }
+
+  /// A read whose result is checked later, or does no harm if it is out of date.
+  func readEvenIfUnconfirmed(
+    _ method: String, _ request: JSON = [:], _ consistency: Consistency? = nil
+  ) async throws -> JSON {
+    do { return try await read(method, request, consistency) } catch let read as UnconfirmedRead {
+      return read.answer as? JSON ?? .null
+    }
   }
 
   /// - Parameter asked: the request before stored values were added to it.
   func send(_ method: String, _ request: JSON, asked: JSON? = nil, _ wait: WriteWait) async throws -> JSON {
     var access = self
-    if wait.isSigned, let client = database as? RegistryClient { access.database = client.isolatingWrites() }
-    do throws(RPCError) {
-      let reply: JSON
-      do throws(RPCError) {
-        reply = try await access.call(method, request, asked: asked ?? request, waits: wait.isSigned)
-      } catch {
-        guard wait.isSigned, error.code == .unknownMethod else { throw error }
-        reply = try await access.call(method, request, asked: asked ?? request, waits: false)
-      }
-      if wait.isSigned { try await access.waitUntilSigned(reply) }
+    if wait == .signed, let client = database as? RegistryClient { access.database = client.isolatingWrites() }
+    do {
+      let reply = try await access.call(method, request, asked: asked ?? request, wait)
+      if wait == .signed { try await access.waitUntilSigned(reply) }
       return reply
-    } catch {
+    } catch let error as RPCError {
       throw error.orCancellation
     }
   }
@@ -71,15 +74,18 @@ struct ConfiguredAccess: DatabaseAccess {
   }
 
   /// Runs `body` with the last definition that the node has described, and if that fails, with its present one.
-  func withDefinition<R>(_ wait: WriteWait = .stored, _ body: (Definition) throws -> R) async throws -> R {
+  func withDefinition<R>(_ wait: WriteWait = .auto, _ body: (Definition) throws -> R) async throws -> R {
     if let last = known?.definition, let result = try? body(last) { return result }
     let definition = try await describe(.local)
-    do { return try body(definition) } catch  where wait.isSigned { return try await body(describe(.settled)) }
+    do { return try body(definition) } catch  where wait != .stored {
+      return try await body(describe(wait.consistency))
+    }
   }
 
   private func describe(_ consistency: Consistency) async throws -> Definition {
     do {
-      let text = try await read(NodeMethod.describe.rawValue, [:], options.consistency == .fresh ? .fresh : consistency)
+      let name = CallOptions(options.consistency == .fresh ? .fresh : consistency).method(NodeMethod.describe.rawValue)
+      let text = try await readEvenIfUnconfirmed(name, [:], .local)
       return try known?.definition ?? Definition(text: text.utf8())
     } catch let error as RPCError where error.code == .unknownMethod {
       known?.assumeRegistry()

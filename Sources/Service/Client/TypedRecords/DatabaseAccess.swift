@@ -9,19 +9,20 @@ public import RegistryClient
 ///
 /// ```swift
 /// let orders = try await database.collection("order", of: Order.self)
-/// try await orders.put(Order(id: 17, customer: "ann"), wait: .signed)
+/// try await orders.put(Order(id: 17, customer: "ann"))
 /// for try await order in orders.list(index: "order-by-customer", eq: ["customer": "ann"]) { print(order.id) }
 /// ```
 ///
-/// Methods throw a ``RecordError`` when a type does not fit its records, a `CancellationError` when their task is cancelled,
+/// Without a majority, a write throws `AcceptedWrite`, and a read throws `UnconfirmedRead`.
+/// Methods also throw a ``RecordError`` when a type does not fit its records, a `CancellationError` when their task is cancelled,
 /// and else the node's `RPCError`, whose `kind` tells a failed condition from a lost node.
 public protocol DatabaseAccess: Sendable {
   /// Calls a method with JSON.
-  func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON
+  func call(_ method: String, json request: JSON) async throws -> JSON
 
   /// Returns when a write is final and holds.
   ///
-  /// - Parameter reply: what the write has returned.
+  /// - Parameter reply: what the write has returned, or the ticket of its `AcceptedWrite`.
   func waitUntilSigned(_ reply: JSON) async throws(RPCError)
 }
 
@@ -30,17 +31,15 @@ package protocol KnownDatabase { var jsonCalls: JSONCalls { get } }
 
 extension RegistryClient: DatabaseAccess, KnownDatabase {}
 
-/// When a write returns.
-public struct WriteWait: Hashable, Sendable {
-  let isSigned: Bool
-
-  /// When it is on the node's disk. In the final order, a condition, a unique index or an operation can still refuse it.
-  public static let stored = WriteWait(isSigned: false)
-  /// When a majority of the indexers has signed it, and it holds.
-  public static let signed = WriteWait(isSigned: true)
-}
-
 extension DatabaseAccess {
+  /// Calls a method that writes, with JSON.
+  ///
+  /// - Returns: with `.stored`, the write's ticket if the final order may still refuse it.
+  @discardableResult
+  public func call(_ method: String, json request: JSON, wait: WriteWait) async throws -> JSON {
+    try await ConfiguredAccess(self).send(method, request, wait)
+  }
+
   /// The records of a collection, as values of a type.
   public func collection<Record: Codable & Sendable>(
     _ name: String, of type: Record.Type
@@ -55,13 +54,13 @@ extension DatabaseAccess {
   ///
   /// - Returns: the reply for ``waitUntilSigned(_:)``, as all writes do.
   @discardableResult
-  public func write(_ changes: [RecordChange], wait: WriteWait = .stored) async throws -> JSON {
+  public func write(_ changes: [RecordChange], wait: WriteWait = .auto) async throws -> JSON {
     try await ConfiguredAccess(self).commit(changes, wait)
   }
 
   /// Calls an operation of the description.
   @discardableResult
-  public func perform(_ operation: String, _ request: some Encodable, wait: WriteWait = .stored) async throws -> JSON {
+  public func perform(_ operation: String, _ request: some Encodable, wait: WriteWait = .auto) async throws -> JSON {
     let access = ConfiguredAccess(self)
     var (json, isDescribed) = (JSON.null, true)
     do {
@@ -76,14 +75,13 @@ extension DatabaseAccess {
     return try await access.send(operation, json, wait)
   }
 
-  /// Calls an operation with a `replyType`, and returns what its program has replied in the final order. So it waits until the
-  /// write is signed.
+  /// Calls an operation with a `replyType`, and returns what its program has replied in the final order.
   public func perform<Reply: Decodable>(
-    _ operation: String, _ request: some Encodable, returning type: Reply.Type
+    _ operation: String, _ request: some Encodable, returning type: Reply.Type, wait: WriteWait = .auto
   ) async throws -> Reply {
     let access = ConfiguredAccess(self)
-    let shape = try await access.withDefinition(.signed) { try Shape(replyOf: operation, in: $0) }
-    return try await shape.value(access.reply(after: perform(operation, request, wait: .signed)), as: type)
+    let shape = try await access.withDefinition(wait) { try Shape(replyOf: operation, in: $0) }
+    return try await shape.value(access.reply(after: perform(operation, request, wait: wait)), as: type)
   }
 
   /// The same database, whose reads show such a state.

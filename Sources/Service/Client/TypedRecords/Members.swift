@@ -1,6 +1,6 @@
 public import JSON
 import ProtomuxRPC
-import RegistryCalls
+public import RegistryCalls
 
 /// A node that may write to a database.
 public struct DatabaseMember: Hashable, Sendable {

@@ -9,7 +9,8 @@ extension Records {
   ///   is now.
   public func changes(after position: String? = nil) async throws -> Changes {
     if let position { return Changes(records: self, position: position) }
-    let reply = try await database.read("list-\(name)", ["since": "now"])
+    // A position that is too early only shows more changes, so it needs no confirmation.
+    let reply = try await database.readEvenIfUnconfirmed("list-\(name)", ["since": "now"])
     return Changes(records: self, position: reply["next"]?["since"]?.string ?? "")
   }
 

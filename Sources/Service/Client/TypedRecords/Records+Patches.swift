@@ -1,6 +1,6 @@
 public import JSON
 import ProtomuxRPC
-import RegistryCalls
+public import RegistryCalls
 
 extension Records {
   /// Changes some fields of the record with a key, at the place of the write in the final order. Other fields keep what other
@@ -10,35 +10,33 @@ extension Records {
   @discardableResult
   public func patch(
     _ key: RecordKey, set: RecordKey = [:], clear: [String] = [], add: [String: Double] = [:],
-    if conditions: [FieldCondition] = [], wait: WriteWait = .stored
+    if conditions: [FieldCondition] = [], wait: WriteWait = .auto
   ) async throws -> JSON {
     try await database.send("patch-\(name)", request(key, set: set, clear: clear, add: add, conditions, wait), wait)
   }
 
-  /// The same, which waits until the write is signed.
-  ///
-  /// - Returns: the record as this patch has left it, whatever later writes have done.
+  /// The same, which returns the record as this patch has left it, whatever later writes have done.
   public func patch<Stored: Decodable>(
     _ key: RecordKey, set: RecordKey = [:], clear: [String] = [], add: [String: Double] = [:],
     if conditions: [FieldCondition] = [], returning type: Stored.Type
   ) async throws -> Stored {
-    try await write("patch", request(key, set: set, clear: clear, add: add, conditions, .signed), returning: type)
+    try await write("patch", request(key, set: set, clear: clear, add: add, conditions, .auto), returning: type)
   }
 
   /// Applies a JSON merge patch (RFC 7396) to the record with a key: nested objects keep the members that it does not name, and
   /// null removes one.
   @discardableResult
   public func merge(
-    _ key: RecordKey, _ fields: JSON, if conditions: [FieldCondition] = [], wait: WriteWait = .stored
+    _ key: RecordKey, _ fields: JSON, if conditions: [FieldCondition] = [], wait: WriteWait = .auto
   ) async throws -> JSON {
     try await database.send("patch-\(name)", request(key, merge: fields, conditions, wait), wait)
   }
 
-  /// The same, which waits until the write is signed, and returns the record as the merge has left it.
+  /// The same, which returns the record as the merge has left it.
   public func merge<Stored: Decodable>(
     _ key: RecordKey, _ fields: JSON, if conditions: [FieldCondition] = [], returning type: Stored.Type
   ) async throws -> Stored {
-    try await write("patch", request(key, merge: fields, conditions, .signed), returning: type)
+    try await write("patch", request(key, merge: fields, conditions, .auto), returning: type)
   }
 
   private static func badRequest(_ text: String) -> RPCError {

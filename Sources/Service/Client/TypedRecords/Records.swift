@@ -6,7 +6,7 @@ import RegistryClient
 /// Fields by their names: the key of a record, or the first fields of a key or an index.
 public typealias RecordKey = [String: any Encodable & Sendable]
 
-/// The records of one collection. Unless told otherwise, reads show the node's present state, with writes that are not signed yet.
+/// The records of one collection. Unless told otherwise, writes return when they are signed, and reads are current.
 public struct Records<Record: Codable & Sendable>: Sendable {
   let database: ConfiguredAccess
   let name: String
@@ -30,36 +30,37 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     Records(database.once(key, onReplay: onReplay, onExpectedRefusal: onExpectedRefusal), name)
   }
 
-  func withShape<R>(_ wait: WriteWait = .stored, _ body: (Shape) throws -> R) async throws -> R {
+  func withShape<R>(_ wait: WriteWait = .auto, _ body: (Shape) throws -> R) async throws -> R {
     try await database.withDefinition(wait) { try body(Shape(collection: name, in: $0)) }
   }
 
   /// The record with a key; nil when there is none.
   public func get(_ key: RecordKey) async throws -> Record? {
-    let reply = try await database.read("get-\(name)", withShape { try $0.json(key) })
-    return reply.isNull ? nil : try await withShape { try $0.value(reply, as: Record.self) }
+    try await UnconfirmedRead.converting {
+      try await database.read("get-\(name)", withShape { try $0.json(key) })
+    } with: { reply in
+      reply.isNull ? nil : try await withShape { try $0.value(reply, as: Record.self) }
+    }
   }
 
   /// Adds a record, or replaces the one with its key. Fields that the type lacks lose their values, unless the condition is
   /// ``RecordChange/Condition/unchanged(_:)``.
   @discardableResult
   public func put(
-    _ record: Record, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
+    _ record: Record, if condition: RecordChange.Condition? = nil, wait: WriteWait = .auto
   ) async throws -> JSON {
     if let condition { return try await database.commit([.put(record, in: name, if: condition)], wait) }
     return try await database.send("put-\(name)", withShape(wait) { try $0.json(record) }, wait)
   }
 
-  /// The same, which waits until the write is signed.
-  ///
-  /// - Returns: the record with the fields that the node has filled in.
+  /// The same, which returns the record with the fields that the node has filled in.
   public func put<Stored: Decodable>(_ record: Record, returning type: Stored.Type) async throws -> Stored {
-    try await write("put", withShape(.signed) { try $0.json(record) }, returning: type)
+    try await write("put", withShape { try $0.json(record) }, returning: type)
   }
 
   func write<Stored: Decodable>(_ verb: String, _ record: JSON, returning type: Stored.Type) async throws -> Stored {
     let request: JSON = ["changes": [[verb: .string(name), "record": record]], WrittenRecords.flag: true]
-    let reply = try await database.reply(after: database.send(NodeMethod.write.rawValue, request, .signed))
+    let reply = try await database.reply(after: database.send(NodeMethod.write.rawValue, request, .auto))
     guard let stored = reply["records"]?[0] else { throw RecordError(WrittenRecords.missingText) }
     return try await withShape { try $0.value(stored, as: type) }
   }
@@ -70,7 +71,7 @@ public struct Records<Record: Codable & Sendable>: Sendable {
   /// - Throws: what `body` throws, and an error with the code `NO_SUCH_RECORD`.
   @discardableResult
   public func update(
-    _ key: RecordKey, wait: WriteWait = .signed, _ body: (inout Record) throws -> Void
+    _ key: RecordKey, wait: WriteWait = .auto, _ body: (inout Record) throws -> Void
   ) async throws -> Record {
     try await database.update(withShape { try $0.json(key) }, in: name, wait, body)
   }
@@ -78,7 +79,7 @@ public struct Records<Record: Codable & Sendable>: Sendable {
   /// Deletes the record with a key, if there is one.
   @discardableResult
   public func delete(
-    _ key: RecordKey, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
+    _ key: RecordKey, if condition: RecordChange.Condition? = nil, wait: WriteWait = .auto
   ) async throws -> JSON {
     if let condition { return try await database.commit([.delete(key, in: name, if: condition)], wait) }
     return try await database.send("delete-\(name)", withShape { try $0.json(key) }, wait)
@@ -131,7 +132,7 @@ public struct Records<Record: Codable & Sendable>: Sendable {
 
     /// How the node would find the records.
     public func explain() async throws -> JSON {
-      try await ask(["explain": .object(records.withShape(.stored, query))])
+      try await ask(["explain": .object(records.withShape(.auto, query))], .local)
     }
 
     private func changing(_ change: @escaping @Sendable (inout JSONObject, Shape) throws -> Void) -> List {
@@ -145,12 +146,17 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     /// The number of records, which the node counts.
     public func count() async throws -> Int {
       var pages = try await pages(onlyCounts: true)
-      while try await advance(&pages) != nil {}
+      do { while try await advance(&pages) != nil {} } catch is UnconfirmedRead {
+        throw UnconfirmedRead(try await ownState.count())
+      }
       return pages.count
     }
 
+    /// The same list in the node's own state.
+    private var ownState: List { List(records: records.reading(.local), maximumCount: maximumCount, query: query) }
+
     fileprivate func pages(onlyCounts: Bool = false) async throws -> ListPages {
-      let query = try await records.withShape(.stored, query)
+      let query = try await records.withShape(.auto, query)
       // Without an index, each sorted page costs as much as the whole list.
       let size = query["sort"] == nil ? Query.defaultLimit : Query.maximumLimit
       return ListPages(
@@ -161,18 +167,21 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     fileprivate func advance(_ pages: inout ListPages) async throws -> ArraySlice<JSON>? {
       do {
         switch pages.call {
-        case .page(let request)?, .position(let request)?: return pages.take(try await ask(request))
+        case .page(let request)?, .position(let request)?:
+          return pages.take(try await ask(request, pages.callConsistency))
         case .signatures?: return pages.take(try await records.database.read(NodeMethod.waitSigned.rawValue))
         case nil: return nil
         }
       } catch let error as RPCError {
         guard pages.recover(from: FailureCode(error.cause?.code)) else { throw error }
         return []
+      } catch is UnconfirmedRead {
+        throw UnconfirmedRead(ownState)
       }
     }
 
-    private func ask(_ request: JSON) async throws -> JSON {
-      try await records.database.read("list-\(records.name)", request)
+    private func ask(_ request: JSON, _ consistency: Consistency) async throws -> JSON {
+      try await records.database.read("list-\(records.name)", request, consistency)
     }
 
     public func makeAsyncIterator() -> Iterator { Iterator(list: self) }

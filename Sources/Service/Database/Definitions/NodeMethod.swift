@@ -16,6 +16,7 @@ package enum NodeMethod: String, CaseIterable, Sendable {
   case uses = "models.uses"
   case readProgram = "programs.read"
   case relayProgram = "programs.relay"
+  case writeTerms = "writes.prepare"
 
   /// Whether a caller needs no right, also in a private database. An invitation is a right of its own.
   package var isOpenToStrangers: Bool { self == .useInvitation }

@@ -220,8 +220,10 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
   }
 
   @discardableResult
-  public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try await jsonCalls.call(method, request, to: Target(node: self))
+  public func call(_ method: String, json request: JSON = [:]) async throws -> JSON {
+    try await ClientOptions().call(method, json: request, wait: .auto) {
+      try await jsonCalls.call($0, request, to: Target(node: self))
+    }
   }
 
   /// - Throws: the refusal of the write, or one with the code `NOT_SIGNED` after 30 seconds. The write is stored then, and may
@@ -267,7 +269,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     own.count.add(1, ordering: .sequentiallyConsistent)
     defer { own.count.subtract(1, ordering: .sequentiallyConsistent) }
     if !onLoop({ [call, host] in host.ask(call) { sink.yield($0) } }) { sink.yield(.failure(.stopping)) }
-    for await result in results { return try result.mapError { RPCError($0, of: call.state) }.get() }
+    for await result in results { return try call.result(of: result).get() }
     isAbandoned.value.withLock { $0 = true }
     throw .cancelled
   }

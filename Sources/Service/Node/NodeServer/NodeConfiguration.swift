@@ -12,6 +12,8 @@ package struct NodeConfiguration {
   package var stage: NodeStage?
   package var driver = NodeDriver.Settings()
   package var rights = Rights()
+  /// What HTTP clients and JavaScript callers get without options.
+  package var defaults = CallDefaults()
   package var cacheByteCount = DatabaseView.standardCacheByteCount
   /// Makes the runner for the operations that a schema leaves to programs. Each thread makes its own runner.
   package var programs: @Sendable (Corestore) -> (any OperationPrograms)? = { _ in nil }

@@ -52,6 +52,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
   ) throws(TransportError) -> NodeServer.AuxiliaryServer {
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
+    router.defaults = host.service.defaults
     router.mirrorFigures = { hub.mirrorFigures }
     router.conflicts = { [watcher = host.conflicts] in watcher?.index }
     router.index = { [index = host.index] in index.index(at: $0) }

@@ -33,7 +33,7 @@ public final class ChangeFeed: @unchecked Sendable {
     if collection == nil, query["prefix"] != nil, case let all = try definition().collections {
       collection = all.first { $0.isEntries || all.count == 1 }
     }
-    isOnlySigned = consistency != .local || query.option(Resource.consistency) == nil
+    isOnlySigned = query.option(Resource.consistency) != Consistency.local.description
     cursor = ChangeCursor(
       after: text == "now" ? nil : try ChangePosition(EntityTag.bare(text)),
       try ChangeFilter(collection, prefix: query["prefix"], withVersions: query.flag("versions")),

@@ -4,8 +4,8 @@ import Registry
 
 /// What is particular about `/entries`, the form in which the registry shows its collection to released clients.
 ///
-/// A name keeps its slashes, and is the cursor of a list with only the ``basicParameters``. A write never has the status 202, and
-/// one that changes nothing appends nothing.
+/// A name keeps its slashes, and is the cursor of a list with only the ``basicParameters``. A write that changes nothing appends
+/// nothing.
 enum EntryPaths {
   static let paths = ["/entries", "/entries/NAME", "/entries/NAME/history", "/drives/KEY"]
 

@@ -48,6 +48,16 @@ enum MethodCall {
     }
   }
 
+  var subject: HTTPCallOptions.Subject {
+    let isAboutRecords =
+      switch self {
+      case .command, .ofDefinition(.describe), .ofDefinition(.outcome): false
+      case .typed(let method): Self.isAboutEntries(method.name)
+      case .ofDefinition: true
+      }
+    return !isAboutRecords ? .other : need == .read ? .readingRecords : .writingRecords
+  }
+
   var storesRecords: Bool {
     switch self {
     case .ofDefinition(.put), .ofDefinition(.patch), .ofDefinition(.write): true

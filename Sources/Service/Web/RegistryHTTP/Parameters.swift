@@ -61,11 +61,10 @@ struct Parameters {
     return json
   }
 
-  /// Whether the client has asked to be answered when its write is signed.
-  func waits() throws(Refusal) -> Bool {
-    guard let text = option("wait") else { return false }
-    guard text == "signed" else { throw .badRequest("the parameter \"wait\" must be \"signed\", not \(text)") }
-    return true
+  /// A known parameter, converted by `parse`, whose error says which values are expected.
+  func value<Value>(_ name: String, _ parse: (String) throws -> Value) throws(Refusal) -> Value? {
+    guard let text = option(name) else { return nil }
+    do { return try parse(text) } catch { throw .badRequest("\(name)=\(text): \(error)") }
   }
 
   /// Whether a parameter is on: `reverse`, `reverse=1` or `reverse=true`.

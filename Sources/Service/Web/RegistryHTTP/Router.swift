@@ -4,7 +4,7 @@ package import Conflicts
 public import HTTP
 import JSON
 package import QueryIndex
-import Registry
+package import Registry
 import RegistryNode
 import Synchronization
 
@@ -18,6 +18,7 @@ public struct Router: Sendable {
   package var index: IndexSource?
   package var mirrorFigures: @Sendable () -> MirrorFigures? = { nil }
   package var conflicts: @Sendable () -> ConflictIndex? = { nil }
+  package var defaults = CallDefaults()
   private let proxy = Proxy()
   private let access: Access
   private let observer: any NodeObserver
@@ -52,14 +53,15 @@ public struct Router: Sendable {
           if case .failure(let failure) = result, FailureCode(failure.code) != .memberInDoubt { throw Refusal(failure) }
           return try followingSchema(request)
         }
-      }.reading(HTTPCallOptions.asksForFresh(request) ? .fresh : .local)
+      }.reading(HTTPCallOptions.consistency(ofUnread: request, defaults))
     }
   }
 
   /// Reads a request again if the schema has changed while it waited for a fresh state.
   private func followingSchema(_ request: HTTPRequest) throws -> Step {
     let first = try route(request)
-    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.options.consistency), !isPlainRegistry
+    guard case .ask(let call, let next) = first, [.fresh, .settled, .current].contains(call.options.consistency),
+      !isPlainRegistry
     else { return first }
     let hash = try observer.node.definition().hash
     return .ask(call) { result in
@@ -133,7 +135,29 @@ public struct Router: Sendable {
     if case .ready = resource { return readiness(request, target) }
     let right = try access.right(of: request, needing: need(request, resource))
     let query = try resource.parameters(target.parameters, method: request.method)
-    let options = try HTTPCallOptions(request, query, path: target.path)
+    let subject = try subject(request, resource)
+    let options = try HTTPCallOptions(request, query, path: target.path, subject, defaults)
+    guard subject == .readingRecords, options.consistency == .current else {
+      return try step(for: resource, request, target, query, right, options)
+    }
+    return try CurrentRead.step(for: request, at: observer.node) {
+      try step(for: resource, $0, target, query, right, options.reading($1))
+    }
+  }
+
+  private func subject(_ request: HTTPRequest, _ resource: Resource) throws -> HTTPCallOptions.Subject {
+    switch resource {
+    case .list, .record, .history, .drive:
+      Resource.need(of: request.method) == .read ? .readingRecords : .writingRecords
+    case .call(let name): try method(name).subject
+    default: .other
+    }
+  }
+
+  private func step(
+    for resource: Resource, _ request: HTTPRequest, _ target: RequestTarget, _ query: Parameters,
+    _ right: RegistryRights.Need, _ options: HTTPCallOptions
+  ) throws -> Step {
     let consistency = options.consistency
     switch resource {
     case .page: return .answer(Page.response(to: request))
@@ -243,7 +267,7 @@ public struct Router: Sendable {
   public func complete(_ response: HTTPResponse, for request: HTTPRequest) -> HTTPResponse {
     var response = response
     // Writes check their conditions in their transaction.
-    if ["GET", "HEAD"].contains(request.method), [.ok, .notModified].contains(response.status),
+    if ["GET", "HEAD"].contains(request.method), [.ok, .nonAuthoritative, .notModified].contains(response.status),
       let wanted = request.fields["If-Match"], !EntityTag.isNamed(response.fields["ETag"] ?? "", in: wanted)
     {
       return Self.refusal(
@@ -252,8 +276,10 @@ public struct Router: Sendable {
     if let address = access.address, let link = response.fields["Link"], link.hasPrefix("</") {
       response.fields["Link"] = "<" + address.path + link.dropFirst()
     }
-    if let address = access.address, let path = response.fields["Location"] {
-      response.fields["Location"] = address.path + path
+    if let address = access.address {
+      for name in ["Location", "Content-Location"] {
+        response.fields[name] = response.fields[name].map { address.path + $0 }
+      }
     }
     return Self.complete(response)
   }

@@ -11,6 +11,8 @@ struct WriteAnswer {
   var explain: (Refusal) -> Refusal = { $0 }
   /// Whether a client that does not wait gets the success response in place of 202 and a ticket.
   var hidesTicket = false
+  /// The path of a record whose key the node has made, which the ticket does not tell.
+  var recordPath: String?
   /// Makes the answer to a write that has a reply; nil leaves the reply out.
   var replied: (JSON) throws -> HTTPResponse? = { .json(Decision(reply: $0).bytes) }
 
@@ -19,7 +21,7 @@ struct WriteAnswer {
     let state = CallState()
     var call = call
     (call.options, call.state) = (options.call, state)
-    let waits = options.waits
+    let waits = options.consistency == .settled
     return .ask(call) { result in
       .continuing {
         func marked(_ response: HTTPResponse) -> Step {
@@ -28,34 +30,49 @@ struct WriteAnswer {
           return .answer(response)
         }
         if let ticket = state.undecided {
-          var response = Self.accepted(ticket)
-          // Not in the body, which clients pass on as a ticket, also to nodes that refuse a further member.
-          if state.expectsRefusal { response.fields["Expected-Outcome"] = "refused" }
-          return .answer(response)
+          let accepted = accepted(ticket, expectsRefusal: state.expectsRefusal)
+          guard state.standing == .unsigned || state.standing == .undecided else { return .answer(accepted) }
+          return decided(ticket, try held(), otherwise: accepted)
         }
-        if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
+        if case .failure(let failure) = result {
+          let isAccepted = options.consistency == .current && FailureCode(failure.code) == .notSigned
+          return marked(
+            isAccepted ? accepted(nil, expectsRefusal: state.expectsRefusal) : explain(Refusal(failure)).response)
+        }
         let (reply, response) = (try result.refusing(), try held())
         if let decision = Decision(reply) { return marked(try decision.reply.flatMap(replied) ?? response) }
         guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         if waits { return decided(ticket, response) }
-        return .answer(hidesTicket ? response : Self.accepted(ticket))
+        return .answer(hidesTicket ? response : accepted(ticket))
       }
     }
   }
 
-  private static func accepted(_ ticket: Ticket) -> HTTPResponse {
-    let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
-    return .json(ticket.json, .accepted, ["Location": path, "Link": "<\(path)>; rel=\"status\""])
+  /// - Parameter ticket: nil for the rare write whose outcome no ticket tells. A repeat under the same key does.
+  private func accepted(_ ticket: Ticket?, expectsRefusal: Bool = false) -> HTTPResponse {
+    var response = HTTPResponse.json(ticket?.json ?? [:], .accepted)
+    if let ticket {
+      let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
+      (response.fields["Location"], response.fields["Link"]) = (path, "<\(path)>; rel=\"status\"")
+    }
+    // Not in the body, which clients pass on as a ticket, also to nodes that refuse a further member.
+    if expectsRefusal { response.fields["Expected-Outcome"] = "refused" }
+    response.fields["Content-Location"] = recordPath
+    return response
   }
 
-  private func decided(_ ticket: Ticket, _ response: HTTPResponse) -> Step {
-    .ask(Self.outcome(of: ticket)) { result in
+  /// - Parameter otherwise: the answer if no majority signs; nil to insist on the outcome.
+  private func decided(_ ticket: Ticket, _ response: HTTPResponse, otherwise: HTTPResponse? = nil) -> Step {
+    var call = Self.outcome(of: ticket)
+    if otherwise != nil { call.options = CallOptions(.current) }
+    return .ask(call) { result in
       guard case .failure(let failure) = result else {
         return .answering { try Decision(result.refusing())?.reply.flatMap(replied) ?? response }
       }
+      if let otherwise, FailureCode(failure.code)?.isOutcome != true { return .answer(otherwise) }
       var refusal = explain(Refusal(failure))
-      refusal.fields["Link"] = Self.accepted(ticket).fields["Link"]
+      refusal.fields["Link"] = accepted(ticket).fields["Link"]
       return .answer(refusal.response)
     }
   }

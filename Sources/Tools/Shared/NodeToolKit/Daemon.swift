@@ -83,6 +83,11 @@ extension NodeConfiguration {
   package static func forTool(_ stage: NodeStage?) throws(ToolError) -> Self {
     var configuration = Self(stage: stage)
     configuration.cacheByteCount = try Settings.cacheByteCount()
+    let userSettings = try Settings()
+    if let wait = try userSettings.value(.wait, parse: WriteWait.init(named:)) { configuration.defaults.wait = wait }
+    if let consistency = try userSettings.value(.consistency, parse: Consistency.init(named:)) {
+      configuration.defaults.consistency = consistency
+    }
     configuration.programs = { StorePrograms(of: $0, isOfNode: true) }
     configuration.problems = { LostProtections(of: $0, directory: $1).problems }
     return configuration

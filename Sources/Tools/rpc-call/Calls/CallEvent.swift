@@ -10,5 +10,7 @@ enum CallEvent: Sendable {
   case connected(Int, RPCClient, sent: CallWindow.Batch)
   case finished(Int, connection: Int, Result<[UInt8], RPCError>)
   case told(StoredWrites.Question, connection: Int, Result<[UInt8], RPCError>)
+  case toldTerms(connection: Int, Result<[UInt8], RPCError>)
+  case toldOutcome(Int, connection: Int, Result<[UInt8], RPCError>)
   case disconnected(Int, TransportError)
 }

@@ -113,8 +113,15 @@ extension CallFailure {
 }
 
 extension ExitStatus {
-  /// The worse of two statuses, which becomes the exit status: the first of 2, 3, 4, 5, 6, 1 that is among them.
+  /// Tells the user that an answer may be out of date, and returns the status for that.
+  static func ofUnconfirmedRead() -> ExitStatus {
+    Messages.warning("the answer comes from the node's own state, since no majority of the indexers has confirmed it")
+    return .unconfirmed
+  }
+
+  /// The worse of two statuses, which becomes the exit status: the first of 2, 3, 4, 5, 6, 8, 1 that is among them.
   static func worse(_ a: ExitStatus, _ b: ExitStatus) -> ExitStatus {
-    [.usage, .temporary, .integrity, .refused, .incompatible, .negative].first { $0 == a || $0 == b } ?? .success
+    [.usage, .temporary, .integrity, .refused, .incompatible, .unconfirmed, .negative].first { $0 == a || $0 == b }
+      ?? .success
   }
 }

@@ -17,6 +17,13 @@ struct CallKind: Sendable {
   var isAboutRecords = false
   /// Gives the same bytes for requests that mean the same. A binary request has only one form.
   var meaning: @Sendable ([UInt8]) -> [UInt8] = { $0 }
+  /// Whether the reply is printed as it comes, so that it must have no mark.
+  var isRaw = false
+  /// The consistency of a call that only prepares those of the user.
+  var ownConsistency = Consistency.local
+
+  /// Whether the calls wait for a majority unless the user says otherwise.
+  var followsDefaults: Bool { isAboutRecords && !isRaw && !changesMembers && method != DatabaseMethod.describe.name }
 
   var changesMembers: Bool { RegistryMethod.named(method)?.need == .admin }
 }
@@ -35,8 +42,12 @@ extension CallKind {
   init(raw method: String) {
     self.init(method)
     isAboutRecords = isAboutRecords || [nil, .write].contains(NodeMethod(rawValue: method))
+    isRaw = true
   }
 
-  /// A fresh read, which a node answers only once it has all that was signed before.
-  init(fresh method: NodeMethod) { self.init(method: CallOptions(.fresh).method(method.rawValue), effect: .reads) }
+  /// A read that a node answers once it has all that was signed before, or as its consistency allows.
+  init(_ method: NodeMethod, _ consistency: Consistency) {
+    self.init(method: method.rawValue, effect: .reads)
+    ownConsistency = consistency
+  }
 }

@@ -33,6 +33,13 @@ struct CallRequest: Sendable {
   var ticket: [UInt8]?
   /// Whether the records of the node that has given the ticket refuse the write.
   var expectsRefusal = false
+  /// Whether the call has waited for a majority in vain: a write is only accepted, and a read shows the node's own state.
+  var isUnconfirmed = false
+  /// Whether the call is a write without options that has turned out to be final.
+  var isSigned = false
+
+  /// Whether the call is a stored write whose outcome is open.
+  var isUndecided: Bool { ticket != nil || isUnconfirmed }
 }
 
 /// An item of a batch that is not a valid request.

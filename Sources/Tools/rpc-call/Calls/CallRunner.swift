@@ -29,36 +29,42 @@ final class CallRunner {
   }
 
   static let maximumCallCount = 256
+  /// The most calls in progress, with the stored writes that wait for their signatures.
+  static let maximumWindowCount = 32_768
   /// When requests and replies in memory reach this many bytes, the runner starts no more calls.
   static let maximumByteCount = 8 << 20
   /// The most input that may wait, in units of ``CallEvent/requests(_:weight:)``.
   static let maximumInputWeight = 4 << 20
 
   let mailbox = Mailbox<CallEvent>(limit: maximumInputWeight)
-  private let settings: CallSettings
+  let settings: CallSettings
   private let loop: TransportLoop
-  private var link: ServerLink
-  private var window = CallWindow()
-  private var stored = StoredWrites()
+  var link: ServerLink
+  var window = CallWindow()
+  var stored = StoredWrites()
+  var pending = PendingOutcomes()
+  var choice: ServerChoice
+  /// The question for the server's ``WriteTerms`` that is in flight.
+  var terms: (connection: Int, negotiation: Negotiation)?
   private var input: Deque<(request: CallRequest, weight: Int)> = []
   /// How the input has ended; nil while more may come.
   private var inputEnd: Result<Void, ToolError>?
-  private var kind = CallKind("")
-  private var options = RunOptions()
+  private(set) var kind = CallKind("")
+  private(set) var options = RunOptions(question: CallKind(""))
   /// Whether the calls are, or prepare, writes that wait for signatures. They wait for a majority as long as the time allows.
-  private var awaitsMajority = false
+  private(set) var awaitsMajority = false
   /// The error for which the runner is about to fail over. Until then it sends no new calls, and collects the answers
   /// to the writes in flight, whose outcome would otherwise be unknown.
-  private var failoverReason: RPCError?
+  var failoverReason: RPCError?
   /// Until when ``awaitsRestart()`` holds.
-  private var restartDeadline: UInt64?
+  var restartDeadline: UInt64?
   /// ``OnceKey/isAtStake`` before the present connection.
   private var wasAtStake = false
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
     loop = try TransportLoop.main
-    link = ServerLink(settings)
+    (link, choice) = (ServerLink(settings), ServerChoice(serverCount: settings.servers.count))
   }
 
   var rest: Rest {
@@ -88,11 +94,11 @@ final class CallRunner {
     return answered
   }
 
-  /// Makes a fresh read.
+  /// Makes a fresh or a current read.
   ///
   /// - Returns: nil where too few indexers can confirm that, as among JavaScript nodes.
-  func askFresh(_ method: NodeMethod) throws -> [UInt8]? {
-    let result = try call(CallKind(fresh: method), CallRequest(body: []), isQuestion: true).result
+  func ask(_ method: NodeMethod, _ consistency: Consistency) throws -> [UInt8]? {
+    let result = try call(CallKind(method, consistency), CallRequest(body: []), isQuestion: true).result
     if case .failure(let error) = result, case let failure = CallFailure(error), failure.status == .temporary {
       throw failure.toolError(settings)
     }
@@ -113,7 +119,8 @@ final class CallRunner {
     onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
     onStart: () -> Void = {}, take: ([Answered]) throws -> Void
   ) throws {
-    (self.kind, inputEnd, options) = (kind, nil, isQuestion ? RunOptions() : RunOptions(settings, kind, load: load))
+    (self.kind, inputEnd) = (kind, nil)
+    options = isQuestion ? RunOptions(question: kind) : RunOptions(settings, kind, load: load)
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
@@ -144,6 +151,7 @@ final class CallRunner {
     link.close()
     failoverReason = nil
     stored.connectionEnded()
+    pending.connectionEnded()
   }
 
   private var nextTime: UInt64 {
@@ -168,6 +176,7 @@ final class CallRunner {
   private func advance() throws(ToolError) {
     let now = SystemClock.monotonic.milliseconds
     if restartDeadline != nil, !stored.needsStatus { restartDeadline = nil }
+    if let endTime, now >= endTime, window.waitsForSignatures { acceptPending() }
     if let endTime, now >= endTime { throw timeOut() }
     if case .connecting(let until) = link.state, now >= until {
       try linkFailed("no connection within \(settings.attemptMilliseconds) ms", .timeout)
@@ -184,6 +193,8 @@ final class CallRunner {
       noteSent(batch)
       sender.send(batch, on: client, link.number)
       for question in stored.takeQuestions() { sender.ask(question, on: client, link.number) }
+      askForOutcomes(on: client)
+      askForTerms(on: client)
     default: break
     }
   }
@@ -195,23 +206,33 @@ final class CallRunner {
 
   /// The calls to send now. Writes wait until those that another server has stored are signed, or they could overtake them.
   private var sendable: CallWindow.Batch {
-    failoverReason != nil || stored.hasWrites(atOtherThan: link.server) ? CallWindow.Batch(end: 0) : window.unsent
+    guard failoverReason == nil, !awaitsTerms, !stored.hasWrites(atOtherThan: link.server),
+      !pending.hasWrites(atOtherThan: link.server.key)
+    else { return CallWindow.Batch(end: 0) }
+    var batch = window.unsent
+    if options.isCareful { batch.isRepeatable = options.countsOnce }
+    return batch
   }
 
   private var sender: CallSender {
     CallSender(
-      method: kind.method, consistency: options.consistency, attemptMilliseconds: settings.attemptMilliseconds,
+      method: kind.method, options: options.sent, sendsIDs: options.countsOnce,
+      attemptMilliseconds: settings.attemptMilliseconds,
       asksForStatus: options.asksForSignatures,
       asksForExpectation: options.asksForExpectation, load: options.load?.name,
       questionMilliseconds: resendsStored ? settings.attemptMilliseconds : nil, mailbox: mailbox, loop: loop)
   }
 
   /// Whether a write that one server has stored, and not got signed, goes to the next one.
-  private var resendsStored: Bool { options.countsOnce && settings.servers.count > 1 && settings.retryCount > 0 }
+  var resendsStored: Bool { options.countsOnce && settings.failsOver }
 
   private func admit(_ now: UInt64) {
     var released = 0
-    while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
+    // A stored write takes none of the node's time, so it need not hold the next call back.
+    var callCount: Int { pending.count > 0 ? window.unansweredCount - pending.count : window.count }
+    while callCount < Self.maximumCallCount, window.count < Self.maximumWindowCount,
+      window.byteCount < Self.maximumByteCount, let next = input.popFirst()
+    {
       window.admit(options.identify(next.request), deadline: now + settings.timeoutMilliseconds)
       released += next.weight
     }
@@ -255,6 +276,9 @@ final class CallRunner {
         if isDecided { window[number].ticket = nil }
         _ = window.answer(number, result)
       }
+    case .toldTerms(let connection, let answer): if connection == link.number { try takeTerms(answer) }
+    case .toldOutcome(let number, let connection, let answer):
+      if connection == link.number { try takeOutcome(of: number, answer) }
     case .disconnected(let number, let reason):
       guard number == link.number else { return }
       // The signal is about to end the process.
@@ -279,7 +303,8 @@ final class CallRunner {
         closeLink()
         window.rewind()
       }
-      if options.isOutdated(error, on: connection) { return false }
+      if options.isOutdated(connection) { return false }
+      if options.marksReplies, kind.effect != .reads, result.failureCode == .notSigned { return window.isOpen(number) }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
         if !isRepeatedIfUnanswered(number) { throw timeOut() }
@@ -289,11 +314,17 @@ final class CallRunner {
       if window.isOpen(number), retries(number, after: error, on: connection) { return false }
     }
     // A late reply: the call has its answer, or is on its way again.
-    if options.asksForSignatures, connection != link.number, case .success = result { return false }
+    let needsConnection = options.asksForSignatures || options.marksReplies || options.isOutdated(connection)
+    if needsConnection, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
   }
 
   private func replied(_ number: Int, _ result: Result<[UInt8], RPCError>) {
+    var result = result
+    if options.marksReplies {
+      if kind.effect != .reads, result.failureCode == .notSigned { return finish(number, nil) }
+      do { return replied(number, marked: try options.marked(result.get())) } catch { result = .failure(error) }
+    }
     link.answered()
     var reply: [UInt8]
     // Under a key that this run has made up, a repeat is only a retry of this run.
@@ -330,147 +361,6 @@ final class CallRunner {
     guard options.asksForSignatures else { return _ = window.answer(number, .success(reply)) }
     window.store(number)
     stored.add(StoredWrites.Write(number: number, reply: reply, server: link.server, question: question))
-  }
-
-  // MARK: Failures
-
-  private var isIdempotent: Bool { kind.effect == .reads || options.countsOnce }
-
-  private func repeatability(_ number: Int) -> Repeatability {
-    // `wait-signed` is about the called node's own writes, so another node cannot overrule its NOT_SIGNED.
-    isIdempotent && kind.method != RegistryMethod.waitSigned
-      ? .always : window.isRepeatable(number) ? .ifUnanswered : .never
-  }
-
-  private func isRepeatedIfUnanswered(_ number: Int) -> Bool {
-    RetryPolicy.action(after: .noAnswer, repeatability(number), millisecondsLeft: .max) != .done
-  }
-
-  /// Schedules the retry of a call that a server has answered with an error. Returns false if the error is final.
-  private func retries(_ number: Int, after error: RPCError, on connection: Int) -> Bool {
-    // A call from an earlier connection is already being retried.
-    let (isCurrent, now) = (connection == link.number, SystemClock.monotonic.milliseconds)
-    let action = RetryPolicy.action(
-      after: .init(error), repeatability(number), millisecondsLeft: max(now, window.deadline ?? 0) - now,
-      hasUntriedServer: link.hasAlternative || !isCurrent, waits: awaitsMajority)
-    guard action != .done, settings.retryCount > 0 else { return false }
-    if isCurrent {
-      window.scheduleRetry(number, after: error)
-      failoverReason = error
-    }
-    return true
-  }
-
-  /// Schedules the retry of a question about stored writes, whose deadline ends the retries. Returns false if the
-  /// error is final.
-  private func retries(_ question: StoredWrites.Question, after error: RPCError) throws(ToolError) -> Bool {
-    switch RetryPolicy.action(
-      after: .init(error), .always, millisecondsLeft: .max,
-      hasUntriedServer: link.hasAlternative && question != .status, waits: true)
-    {
-    case .done: return false
-    case .retry:
-      // All servers were tried. Begin a new round, since this one may be the one that is cut off.
-      link.answered()
-      stored.askAgain(question)
-    case .nextServer where error.code == .timeoutExceeded:
-      try linkFailed("not signed within \(settings.attemptMilliseconds) ms", .timeout)
-    // The end of the connection is a separate event.
-    case .nextServer: if !error.isLostConnection { failoverReason = error }
-    }
-    return true
-  }
-
-  private func linkFailed(_ reason: String, _ cause: ServerLink.Cause) throws(ToolError) {
-    closeLink()
-    if !isIdempotent { window.cancelRetries(onlyOvertaken: true) }
-    // A server may close an idle connection.
-    guard window.hasUnanswered else { return window.rewind() }
-    let server = link.server
-    if cause != .integrity, awaitsRestart() {
-      link.redial()
-    } else if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) {
-      throw giveUp(.closed, text)
-    }
-    if let deadline = window.deadline, SystemClock.monotonic.milliseconds >= deadline { throw timeOut() }
-    if resendsStored { for write in stored.take(where: { _ in true }) { window.reopen(write.number) } }
-    // Without a status, only the server that stored a write knows its log position.
-    if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
-    leaveUnknown()
-    if kind.effect != .reads { window.markUnanswered() }
-    let doubtCount = window.inDoubt.count
-    let mayUndo = kind.effect != .reads && doubtCount > 0 && !options.countsOnce
-    if mayUndo {
-      Messages.warning(
-        "retrying \(counted(doubtCount, "call")) that \(server.place) may already have stored: "
-          + "such a write may be applied twice, and may then overwrite newer writes")
-    }
-    window.rewind(marksRepeats: mayUndo)
-  }
-
-  /// Whether to wait for the lost server, for the time of one attempt. It has stored writes without telling their
-  /// position in its log, so no other node can confirm them.
-  private func awaitsRestart() -> Bool {
-    guard stored.needsStatus, !resendsStored, settings.servers.count > 1, settings.retryCount > 0 else { return false }
-    let deadline = restartDeadline ?? SystemClock.monotonic.milliseconds + settings.attemptMilliseconds
-    restartDeadline = deadline
-    return SystemClock.monotonic.milliseconds < deadline
-  }
-
-  /// Ends the calls in doubt that must not be made twice, and returns their number.
-  @discardableResult
-  private func leaveUnknown() -> Int {
-    window.inDoubt.count { !isRepeatedIfUnanswered($0) && window.answer($0, .failure(PendingWrite.unknownFate)) }
-  }
-
-  /// Gives up the wait for stored writes.
-  ///
-  /// - Returns: their failures.
-  @discardableResult
-  private func leaveUnsigned(
-    _ when: String, where isMeant: (StoredWrites.Write) -> Bool = { _ in true }
-  ) -> [CallFailure] {
-    stored.take(where: isMeant).map { write in
-      let code = window.isRepeatable(write.number) ? FailureCode.notSigned.rawValue : PendingWrite.undecided
-      let error = RPCError.requestFailed(
-        .init("the write is stored at \(write.server.place), but was not signed \(when)", code: code))
-      _ = window.answer(write.number, .failure(error))
-      return CallFailure(error)
-    }
-  }
-
-  private func timeOut() -> ToolError {
-    let when = "within \(settings.time)"
-    return giveUp(.timeout(milliseconds: settings.timeoutMilliseconds), "no answer \(when)", when: when)
-  }
-
-  private func giveUp(_ error: RPCError, _ text: String, when: String = "before the connection ended") -> ToolError {
-    let waitsForSignatures = window.waitsForSignatures
-    window.cancelRetries()
-    let unsigned = leaveUnsigned(when)
-    let unknownCount = leaveUnknown()
-    let doubtCount = window.abandon(error) + unknownCount
-    var problem = link.noAnswer(text)
-    if waitsForSignatures, let first = unsigned.first {
-      problem = ToolError(
-        .temporary, "\(settings.method): \(first.message)",
-        hint: "the write becomes final once a majority of the indexers has voted; "
-          + settings.statusHint("what the node waits for"))
-    } else if doubtCount > 0, error.code == .timeoutExceeded,
-      RegistryMethod.waits(kind.method) || options.consistency == .settled && kind.effect == .reads
-    {
-      problem.hints = [
-        "the node answers only after a majority of the indexers has signed; "
-          + "\(here: "rpc-call node-status") shows what the node waits for"
-      ]
-    } else if kind.effect != .reads, doubtCount > 0, problem.status == .temporary {
-      problem.hints.append(
-        "\(counted(doubtCount, "call")) got no answer, but may have taken effect, or may still do so")
-    }
-    // Scripts try again after a temporary failure, which these writes must not be.
-    if unknownCount > 0 || unsigned.contains(where: { $0.status != .temporary }) { problem.status = .integrity }
-    if unknownCount > 0 { problem.hints.append(PendingWrite.lookFirst) }
-    return problem
   }
 }
 

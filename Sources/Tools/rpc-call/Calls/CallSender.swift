@@ -6,7 +6,8 @@ import Transport
 /// Hands calls to a connection, from any thread, and posts their replies.
 struct CallSender: Sendable {
   let method: String
-  let consistency: Consistency
+  let options: CallOptions
+  let sendsIDs: Bool
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
   let asksForExpectation: Bool
@@ -25,8 +26,8 @@ struct CallSender: Sendable {
     // In one task, so that they leave together.
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
-        var options = CallOptions(
-          consistency, id: batch.options[index].id, key: batch.options[index].key)
+        var options = options
+        if sendsIDs { (options.id, options.key) = (batch.options[index].id, batch.options[index].key) }
         options.asksForExpectation = asksForExpectation
         let name = options.method(method)
         client.call(load?.method(name) ?? name, body, timeoutMilliseconds: limit) {

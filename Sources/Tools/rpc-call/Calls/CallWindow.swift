@@ -6,7 +6,7 @@ import RegistryClient
 struct CallWindow {
   private enum State {
     case open
-    /// The call is one of the ``StoredWrites``, and waits for signatures.
+    /// The call is one of the ``StoredWrites`` or ``PendingOutcomes``, and waits for signatures.
     case stored
     /// The server has answered with an error after which the call is sent again on the next connection.
     case awaitingRetry(RPCError)
@@ -47,6 +47,8 @@ struct CallWindow {
   var count: Int { slots.count }
   var firstRequest: CallRequest? { slots.first?.request }
   var areAllRepeatable: Bool { unrepeatableEnd <= first }
+  var hasSentAny: Bool { sentEnd > 0 }
+  var hasUnsent: Bool { slots.dropFirst(nextToSend - first).contains(where: \.isOpen) }
   var hasUnanswered: Bool { unansweredCount > 0 }
   var deadline: UInt64? { hasUnanswered ? slots.first { $0.result == nil }?.deadline : nil }
 
@@ -145,7 +147,9 @@ struct CallWindow {
   mutating func store(_ number: Int) { slots[number - first].state = .stored }
 
   /// Has a stored write sent again after the next ``rewind(marksRepeats:)``.
-  mutating func reopen(_ number: Int) { (slots[number - first].state, self[number].ticket) = (.open, nil) }
+  mutating func reopen(_ number: Int) {
+    (slots[number - first].state, self[number].ticket, self[number].expectsRefusal) = (.open, nil, false)
+  }
 
   /// Stores an answer. Returns false when the call has one already.
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {

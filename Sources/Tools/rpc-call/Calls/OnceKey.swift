@@ -2,11 +2,13 @@ import ByteCoding
 import RegistryCalls
 import ToolKit
 
-/// The key of `--once`. Only the main thread may use ``isAtStake``.
+/// The key of `--once`, or the one that a run with several servers makes up. Only the main thread may change it.
 final class OnceKey: @unchecked Sendable {
   let text: String
   /// Whether a server may have got a write that must not count twice.
   var isAtStake = false
+  /// False while no server has allowed the ids that the user has not asked for.
+  var isActive = true
   /// The key to send; nil if this tool generated the text, in this run or an earlier one. Requests are then only
   /// numbered, and share pages of the idempotency table.
   let key: WriteKey?
@@ -21,6 +23,13 @@ final class OnceKey: @unchecked Sendable {
     let isMadeUp =
       text.hasPrefix(Self.prefix) && Hex.decode(String(text.dropFirst(Self.prefix.count)))?.count == Self.size
     (key, isOfUser) = (isMadeUp ? nil : WriteKey(text), given != nil)
+  }
+
+  /// A key that is used only once a server has allowed that.
+  static var unasked: OnceKey {
+    let key = OnceKey(nil)
+    key.isActive = false
+    return key
   }
 
   /// How to go on with a batch. Equal requests are told apart by their numbers, so a part of the input will not do.

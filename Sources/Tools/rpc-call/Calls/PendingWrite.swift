@@ -19,12 +19,20 @@ enum PendingWrite {
     "the write may already have taken effect, and repeating it could "
     + "change the records again: check them before you retry"
 
-  static let note =
-    "the outcome is not known yet: pass --wait-signed to wait for it, or "
-    + "give the ticket to \(here: "rpc-call outcome")"
+  static let note = "the outcome is not known yet: give the ticket to \(here: "rpc-call outcome")"
 
-  /// What the output says of a write with a ticket.
-  static func members(_ ticket: [UInt8], expectsRefusal: Bool, keyText: (Fixed32) -> String) -> [(String, JSON)] {
+  /// The sentence that goes with the exit status 8.
+  static func acceptance(count: Int, refusedCount: Int) -> String {
+    let (writes, them) = count == 1 ? ("the write is", "it") : ("\(count) writes are", "them")
+    let refused = count == 1 ? "it" : "\(refusedCount) of them"
+    return
+      "\(writes) accepted and stored, but no majority of the indexers has signed \(them) yet; do not send \(them) again"
+      + (refusedCount > 0 ? "; the node expects \(refused) to be refused" : "")
+  }
+
+  /// What the output says of a write whose outcome is open.
+  static func members(_ ticket: [UInt8]?, expectsRefusal: Bool, keyText: (Fixed32) -> String) -> [(String, JSON)] {
+    guard let ticket else { return [("decided", false)] }
     var json = (try? JSON(parsingExactly: ticket)) ?? .null
     if let writer = try? Ticket(json).writer, var object = json.object {
       object["writer"] = .string(keyText(writer))

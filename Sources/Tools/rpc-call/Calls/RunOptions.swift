@@ -2,17 +2,22 @@ import ByteCoding
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
+import RegistryClient
 
-/// The call options of one run, and their fallback for JavaScript servers and the methods of `rpc-serve --exec`.
+/// The call options of one run, and their fallback for servers that do not know them.
 struct RunOptions {
-  private(set) var consistency = Consistency.local
+  private var negotiation: Negotiation
+  /// Whether the calls were meant to have the consistency `current`.
+  private let isCurrent: Bool
+  /// Whether the calls are writes that go only to a server that has told its terms, and are repeated only under ids.
+  private(set) var isCareful = false
   /// Whether the caller itself asks for the signatures of what a server has answered.
   private(set) var asksForSignatures = false
   /// Whether a node without a majority is to say what it expects of a write.
   private(set) var asksForExpectation = false
   /// The load whose name the calls carry; nil once a server has not understood it.
   private(set) var load: Load?
-  private var kind = CallKind("")
+  private let kind: CallKind
   private var once: OnceKey?
   private var nextID: WriteID?
   /// How often each request has come so far, by the hash of its meaning.
@@ -21,17 +26,34 @@ struct RunOptions {
   /// The last connection whose calls carried options that have since been dropped.
   private var outdatedConnection: Int?
 
-  /// The default options, for a call that only prepares the user's calls.
-  init() {}
+  /// The options of a call that only prepares the user's calls.
+  init(question kind: CallKind) {
+    (self.kind, isCurrent) = (kind, kind.ownConsistency == .current)
+    negotiation = Negotiation(CallOptions(kind.ownConsistency), method: kind.method)
+  }
 
   init(_ settings: CallSettings, _ kind: CallKind, load: Load?) {
     self.load = load
-    (consistency, once, self.kind) = (settings.consistency(of: kind), settings.once, kind)
+    var options = CallOptions(settings.consistency(of: kind))
+    (once, self.kind, isCurrent) = (settings.once, kind, options.consistency == .current)
+    options.keepsOrder = isCurrent && settings.isStream && kind.effect != .reads
+    // A command may have a name like that of a method about records.
+    if options == CallOptions(), !kind.isAboutRecords, once?.isActive != true { options = .unstated }
+    negotiation = Negotiation(options, method: kind.method)
+    isCareful = settings.isCareful && kind.followsDefaults && kind.effect != .reads
     asksForSignatures = settings.waitsUntilSigned && !(kind.effect == .reads && consistency == .settled)
-    asksForExpectation = once != nil && !settings.waitsUntilSigned && kind.isAboutRecords
+    asksForExpectation = countsOnce && !settings.waitsUntilSigned && kind.isAboutRecords && !isCurrent
   }
 
-  var countsOnce: Bool { once != nil }
+  /// The options to send, apart from ids.
+  var sent: CallOptions { negotiation.options }
+  var consistency: Consistency { sent.consistency }
+  var standsIn: Bool { negotiation.standsIn }
+  /// Whether each reply has a standing. That of a JavaScript server has none.
+  var marksReplies: Bool { isCurrent && sent.isStated }
+  var countsOnce: Bool { once?.isActive == true }
+
+  func marked(_ reply: [UInt8]) throws(RPCError) -> MarkedReply { try negotiation.marked(reply) }
 
   /// Gives a request the next id, with which it can be repeated.
   mutating func identify(_ request: CallRequest) -> CallRequest {
@@ -47,31 +69,31 @@ struct RunOptions {
       counts[hash, default: 0] += 1
     }
     hasUnrepeatable = hasUnrepeatable || !request.isRepeatable
-    request.isRepeatable = true
+    if once.isActive { request.isRepeatable = true }
     return request
   }
 
   /// To be called when requests may reach a server.
-  func sending() { if hasUnrepeatable { once?.isAtStake = true } }
+  func sending() { if hasUnrepeatable, countsOnce { once?.isAtStake = true } }
 
   /// Drops an option that a server does not know. That server has not run the call.
   ///
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
-    guard error.code == .unknownMethod, !isOutdated(error, on: connection) else { return false }
+    guard negotiation.concernsOptions(error), !isOutdated(connection) else { return false }
     if load != nil, LoadName(leftIn: error.message) != nil {
       load.take()?.noteUnknownName()
-    } else if consistency == .settled {
-      (consistency, asksForSignatures) = (.local, true)
     } else {
-      return false
+      let wasSettled = consistency == .settled && !isCurrent
+      guard sent.method(kind.method) != kind.method, negotiation.fallBack(after: error, hasID: countsOnce) else {
+        return false
+      }
+      if wasSettled { asksForSignatures = true }
     }
     outdatedConnection = connection
     return true
   }
 
-  /// Whether an error refuses options that have since been dropped.
-  func isOutdated(_ error: RPCError, on connection: Int) -> Bool {
-    error.code == .unknownMethod && outdatedConnection.map { connection <= $0 } == true
-  }
+  /// Whether the calls of a connection carried options that have since been dropped.
+  func isOutdated(_ connection: Int) -> Bool { outdatedConnection.map { connection <= $0 } == true }
 }

@@ -125,15 +125,19 @@ final class MethodLookup {
     }
   }
 
-  /// A caller that asks for a fresh state is not told from a stale schema that a method or a field is unknown.
+  /// A caller that wants a fresh or current state is not told from a stale schema that a method or a field is unknown.
   ///
   /// - Returns: whether the schema has changed.
   private func refresh() throws -> Bool {
-    guard settings.waitsUntilSigned || settings.consistency == .fresh, let old = definition,
+    let asked =
+      settings.consistency
+      ?? (RegistryMethod.writes(settings.method) ? settings.defaults.wait.consistency : settings.defaults.consistency)
+    let consistency = settings.waitsUntilSigned ? .fresh : asked
+    guard consistency == .fresh || consistency == .current, !settings.servers.isEmpty, let old = definition,
       !old.isBuiltIn || old.method(settings.method) == nil && !isOfRegistry, !exchange(&hasRefreshed, with: true)
     else { return false }
     connected = try runner()
-    guard let text = try connected?.askFresh(.describe), text != old.text else { return false }
+    guard let text = try connected?.ask(.describe, consistency), text != old.text else { return false }
     definition = try? Definition(text: text)
     return true
   }

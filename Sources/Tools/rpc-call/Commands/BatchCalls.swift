@@ -36,7 +36,7 @@ struct BatchCalls {
     // The node judges each request by its own state, which must not be a stale one.
     let (kind, isBlind) = (lookup.coding.kind, lookup.coding.kind.method == "put-entry" && settings.once?.key == nil)
     if settings.waitsUntilSigned, first.hasCall, kind.isAboutRecords, kind.effect != .reads, !isBlind {
-      _ = try runner.askFresh(.status)
+      _ = try runner.ask(.status, .fresh)
     }
     try input.tellLacking(hasEnded: first.end != nil) { runner }
     let load = Load(lookup)
@@ -53,7 +53,8 @@ struct BatchCalls {
     var report = BatchReport(lookup, options: options, once: settings.once, load: load)
     func note(_ tally: BatchTally) {
       guard kind.effect != .reads else { return }
-      let now = LoadProgress(tally: tally, rest: runner.rest, once: settings.once, load: load)
+      let now = LoadProgress(
+        tally: tally, rest: runner.rest, once: settings.once.flatMap { $0.isActive ? $0 : nil }, load: load)
       Interruption.shared.load.withLock { $0 = now }
     }
     defer { Interruption.shared.load.withLock { $0 = nil } }

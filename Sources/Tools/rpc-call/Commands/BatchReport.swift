@@ -14,6 +14,7 @@ struct BatchReport {
   private var status = ExitStatus.success
   private var permissionHint: String?
   private var undecidedCount = 0
+  private var unconfirmedCount = 0
   private var expectedRefusalCount = 0
   /// Nil unless the batch is a load in the brief form.
   private var summary: LoadSummary?
@@ -45,7 +46,11 @@ struct BatchReport {
         permissionHint = permissionHint ?? failure.permissionHint(settings)
         place = failure.line.map { UInt64($0) } ?? place
       }
-      if call.request.ticket != nil { undecidedCount += 1 }
+      if call.request.isUnconfirmed {
+        (status, unconfirmedCount) = (.worse(status, .unconfirmed), unconfirmedCount + 1)
+      } else if call.request.ticket != nil {
+        undecidedCount += 1
+      }
       if call.request.expectsRefusal { expectedRefusalCount += 1 }
       tally.add(outcome, line: place, isReplayed: call.request.isReplayed)
       summary?.add(call.request, outcome)
@@ -85,6 +90,11 @@ struct BatchReport {
 
   private func noteOutcomes() {
     if let repeats = tally.summaryOfRepeats { Messages.warning(repeats) }
+    if unconfirmedCount > 0, coding.kind.effect == .reads {
+      _ = ExitStatus.ofUnconfirmedRead()
+    } else if unconfirmedCount > 0 {
+      Messages.warning(PendingWrite.acceptance(count: unconfirmedCount, refusedCount: expectedRefusalCount))
+    }
     guard undecidedCount > 0 else { return }
     Messages.note("\(counted(undecidedCount, "write is", "writes are")) stored, but " + PendingWrite.note)
     guard expectedRefusalCount > 0 else { return }
@@ -101,8 +111,10 @@ struct BatchReport {
     case .success(.none): break
     case .failure(let failure): (object["ok"], own) = (.bool(false), failure.members)
     }
-    if let ticket = request.ticket {
-      own += PendingWrite.members(ticket, expectsRefusal: request.expectsRefusal, keyText: options.text)
+    if coding.kind.effect == .reads {
+      if request.isUnconfirmed { own.append(("confirmed", false)) }
+    } else if request.isUndecided {
+      own += PendingWrite.members(request.ticket, expectsRefusal: request.expectsRefusal, keyText: options.text)
     }
     if request.isRepeated { own.append(("repeated", true)) }
     if request.isReplayed { own.append(("replayed", true)) }

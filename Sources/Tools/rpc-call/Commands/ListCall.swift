@@ -35,10 +35,16 @@ struct ListCallOptions: ParsableArguments {
 }
 
 /// Asks for one page after the other, all of one state.
-struct ListCall {
-  let lookup: MethodLookup
-  let asked: ListCallOptions
-  let options: OutputOptions
+final class ListCall {
+  private let lookup: MethodLookup
+  private let asked: ListCallOptions
+  private let options: OutputOptions
+  /// Whether the state is the node's own. Further calls then do not wait for a majority again.
+  private var isUnconfirmed = false
+
+  init(lookup: MethodLookup, asked: ListCallOptions, options: OutputOptions) {
+    (self.lookup, self.asked, self.options) = (lookup, asked, options)
+  }
 
   private var coding: any MethodCoding { (lookup.coding as? EntryQueryCoding)?.sent ?? lookup.coding }
   private var consistency: Consistency { lookup.settings.consistency(of: lookup.coding.kind) }
@@ -64,7 +70,9 @@ struct ListCall {
     let inRequest = Int(request["limit"]?.integer ?? 0)
     let limit: Int = asked.limit.map(Int.init(clamping:)) ?? (inRequest > 0 ? inRequest : Int.max)
     if asked.query.explains {
-      do { try output.line(ask(["explain": .object(request)], runner)) } catch let failure as CallFailure {
+      do { try output.line(ask(["explain": .object(request)], runner, needsMajority: false)) } catch let failure
+        as CallFailure
+      {
         throw failure.toolError(lookup.settings)
       }
     } else if asked.count {
@@ -93,7 +101,7 @@ struct ListCall {
       }
     }
     try output.flush()
-    return .success
+    return isUnconfirmed ? .ofUnconfirmedRead() : .success
   }
 
   private func request(_ argument: String?, _ collection: RecordCollection) throws -> JSONObject {
@@ -118,7 +126,9 @@ struct ListCall {
     while let call = pages.call {
       do {
         switch call {
-        case .page(let request), .position(let request): try pages.take(ask(request, runner)).forEach(take)
+        case .page(let request), .position(let request):
+          let needsMajority = pages.callConsistency == .current && !isUnconfirmed
+          try pages.take(ask(request, runner, needsMajority: needsMajority)).forEach(take)
         case .signatures:
           let answered = try runner.call(CallKind(RegistryMethod.waitSigned), CallRequest(body: []))
           _ = try answered.result.mapError { CallFailure($0) }.get()
@@ -133,8 +143,10 @@ struct ListCall {
   }
 
   /// - Throws: a ``CallFailure`` if the node refuses.
-  private func ask(_ request: JSON, _ runner: CallRunner) throws -> JSON {
-    let call = try runner.call(lookup.coding.kind, CallRequest(body: request.utf8()))
+  private func ask(_ request: JSON, _ runner: CallRunner, needsMajority: Bool) throws -> JSON {
+    let isLocal = consistency == .current && !needsMajority
+    let call = try runner.call(lookup.coding.kind, CallRequest(body: request.utf8()), isQuestion: isLocal)
+    if call.request.isUnconfirmed { isUnconfirmed = true }
     return try coding.outcome(of: call, keyText: options.text).get() ?? .null
   }
 }

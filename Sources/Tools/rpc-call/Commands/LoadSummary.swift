@@ -9,6 +9,7 @@ struct LoadSummary {
   private var answeredCount = 0
   private var succeededCount = 0
   private var undecidedCount = 0
+  private var signedCount = 0
   private var replayedCount = 0
 
   init(_ kind: CallKind, waitsUntilSigned: Bool, changesInCall: Int) {
@@ -20,14 +21,18 @@ struct LoadSummary {
   /// Whether the result line would only repeat the request's key after `"ok":true`.
   static func isBareSuccess(_ request: CallRequest, _ outcome: Result<JSON?, CallFailure>) -> Bool {
     guard case .success(.none) = outcome else { return false }
-    return request.ticket == nil && !request.hasMadeKey && !request.isRepeated && !request.isReplayed
+    // The one sentence about accepted writes says enough of those that nothing can refuse.
+    let needsTicket =
+      request.ticket != nil && !(request.isUnconfirmed && request.isRepeatable && !request.expectsRefusal)
+    return !needsTicket && !request.hasMadeKey && !request.isRepeated && !request.isReplayed
   }
 
   mutating func add(_ request: CallRequest, _ outcome: Result<JSON?, CallFailure>) {
     answeredCount += changesInCall
     guard case .success = outcome else { return }
     succeededCount += changesInCall
-    if request.ticket != nil { undecidedCount += changesInCall }
+    if request.isUndecided { undecidedCount += changesInCall }
+    if request.isSigned { signedCount += changesInCall }
     if request.isReplayed { replayedCount += changesInCall }
   }
 
@@ -41,7 +46,7 @@ struct LoadSummary {
     let subject = namesTotal ? "\(succeededCount) of \(counted(answeredCount, noun))" : counted(succeededCount, noun)
     let repeats = replayedCount == 0 ? "" : ", including \(replayedCount) from an earlier run"
     guard isAboutRecords else { return "\(subject) succeeded\(repeats)" }
-    let state = waitsUntilSigned && undecidedCount == 0 ? "signed" : "stored"
+    let state = waitsUntilSigned && undecidedCount == 0 || signedCount == succeededCount ? "signed" : "stored"
     return "\(subject) \(succeededCount == 1 ? "is" : "are") \(state)\(repeats)"
   }
 }

@@ -169,7 +169,9 @@ struct RPCCallTool: ToolCommand {
     if write.ifUnchanged != nil, isBatch || write.ifAbsent {
       throw ValidationError("--if-unchanged cannot be combined with --batch or --if-absent")
     }
-    if write.returns, !guarantees.waitsUntilSigned { throw ValidationError("--return needs --wait-signed") }
+    if write.returns, guarantees.wait == .stored {
+      throw ValidationError("--return cannot be combined with --wait stored")
+    }
     if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
       throw ValidationError(
         "\(write.returns ? "--return" : "--if-absent, --if-unchanged and --atomic") "
@@ -198,16 +200,16 @@ struct RPCCallTool: ToolCommand {
     let once = guarantees.once
     do {
       let status = try call(once)
-      guard let ending = once?.ending(status) else { Glibc.exit(status.rawValue) }
+      guard let ending = once.ending(status) else { Glibc.exit(status.rawValue) }
       Messages.hint(ending.hint)
       Glibc.exit(ending.status.rawValue)
     } catch let error as ToolError {
-      guard let ending = once?.ending(error.status) else { throw error }
+      guard let ending = once.ending(error.status) else { throw error }
       throw ToolError(ending.status, error.message, hints: error.hints + [ending.hint])
     }
   }
 
-  private func call(_ once: OnceKey?) throws -> ExitStatus {
+  private func call(_ once: OnceKey) throws -> ExitStatus {
     if ping { return try PingCommand(settings: callSettings(), options: output).run() }
     if raw { return try RawCall(settings: callSettings(once), force: binary).run() }
     let method = method ?? ""
@@ -259,10 +261,14 @@ struct RPCCallTool: ToolCommand {
         registry, servers, dht, toCall: method ?? "", timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
     }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
+    let defaults = try guarantees.defaults(settings, needsOutcome: write.returns)
+    let writes = RegistryMethod.writes(method ?? "")
     return CallSettings(
       servers: servers, identity: keyPair ?? local?.keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
-      waitsUntilSigned: guarantees.waitsUntilSigned, consistency: guarantees.consistency ?? .local, once: once,
+      waitsUntilSigned: guarantees.waitsUntilSigned || defaults.wait == .signed && writes && !raw,
+      consistency: guarantees.consistency, defaults: defaults,
+      once: once?.isActive == true || servers.count > 1 && writes ? once : nil,
       isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil, isOfStore: local != nil,
       channel: channel.channel)
   }

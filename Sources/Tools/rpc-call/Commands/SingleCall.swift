@@ -18,29 +18,38 @@ struct SingleCall {
         // A missing record is an answer, so --quiet leaves only the exit status.
         let isMissing = failure.message == CallFailure.notFound.message
         Messages.note("\(lookup.settings.method): \(isMissing ? "there is no such record" : failure.message)")
-        return .negative
+        return call.request.isUnconfirmed ? .ofUnconfirmedRead() : .negative
       }
       var error = failure.toolError(lookup.settings)
       if failure.code == RPCError.Code.unknownMethod.rawValue { error.hints += lookup.hints }
       if let ticket = call.request.ticket { error.hints.append(PendingWrite.hint(ticket)) }
       throw error
     }
-    if let ticket = call.request.ticket {
-      let members = PendingWrite.members(ticket, expectsRefusal: call.request.expectsRefusal, keyText: options.text)
+    var status = ExitStatus.success
+    if lookup.coding.kind.effect == .reads {
+      if call.request.isUnconfirmed { status = .ofUnconfirmedRead() }
+    } else if call.request.isUndecided {
+      let expectsRefusal = call.request.expectsRefusal
+      let members = PendingWrite.members(call.request.ticket, expectsRefusal: expectsRefusal, keyText: options.text)
       answer = .some(.object(JSONObject(members)))
-      Messages.note("the write is stored, but " + PendingWrite.note)
-      if call.request.expectsRefusal { Messages.warning(PendingWrite.warning(ofRefusing: "the write")) }
+      if call.request.isUnconfirmed {
+        Messages.warning(PendingWrite.acceptance(count: 1, refusedCount: expectsRefusal ? 1 : 0))
+        status = .unconfirmed
+      } else {
+        Messages.note("the write is stored, but " + PendingWrite.note)
+        if expectsRefusal { Messages.warning(PendingWrite.warning(ofRefusing: "the write")) }
+      }
     }
     // The key that was made for a new record.
     if call.request.label.count > 0 {
       answer = .object(JSONObject(Array(call.request.label) + (answer?.object ?? JSONObject())))
     }
-    guard let answer else { return .success }
+    guard let answer else { return status }
     let output = Output.standard()
     let isTooWide = !options.json && output.briefWidth.map { BriefText.width(answer.text()) > $0 } == true
     try output.line(answer.text(indentation: isTooWide ? 2 : 0))
     try output.flush()
-    return .success
+    return status
   }
 
   private func call(_ source: inout SingleRequest) throws -> CallRunner.Answered {

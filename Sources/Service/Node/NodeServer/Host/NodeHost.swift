@@ -113,7 +113,7 @@ package final class NodeHost: @unchecked Sendable {
     conflicts = stage == nil || stage == .calls ? ConflictWatcher(directory: directory, reporter) : nil
     joined = try node.joined()
     self.reporter = reporter
-    service.index = index.index
+    (service.index, service.defaults) = (index.index, configuration.defaults)
     assembly.onEvent = { reporter.happened($0, node) }
     assembly.onNotice = { reporter.notice($0, event: $1, remedyAt: .ofRemedy(forEvent: $1)) }
     assembly.onProblem = { reporter.problem($0) }

@@ -43,7 +43,7 @@ final class CallRouter: RPCService, @unchecked Sendable {
     if let monitor = host.monitor, monitor.cluster.isProbe(call) { return monitor.answer(call) }
     let method = NodeMethod(rawValue: call.request.method)
     guard isOfStore || call.isRelayed || host.gate.admits(call.peer.publicKey, calling: method) else {
-      if RegistryService.Call(call).writes {
+      if RegistryService.Call(call, CallDefaults()).writes {
         AuditLine(
           nil, key: call.peer.publicKey, String(call.request.method.prefix(200)),
           result: FailureCode.notAuthorized.rawValue
@@ -51,7 +51,7 @@ final class CallRouter: RPCService, @unchecked Sendable {
         .leave(in: host.directory)
       }
       let text = host.rights.last.refusal(of: call.peer.publicKey, usual: "Not authorized: the registry is private")
-      return RPCOutcome(.failure(.refused(text, .notAuthorized)))
+      return .failure(RPCError(.refused(text, .notAuthorized)))
     }
     if method == .readProgram { return host.readProgram(call) }
     if method == .relayProgram, isOfStore { return host.relayProgram(call) }
@@ -66,33 +66,45 @@ final class CallRouter: RPCService, @unchecked Sendable {
     if let relay { return relay.respond(to: calls) }
     guard let node = host?.calls else { return [] }
     host?.followBeforeCalls()
-    let asked = calls.map { RegistryService.Call($0) }
+    let asked = calls.map { RegistryService.Call($0, host?.service.defaults ?? CallDefaults()) }
     return node.answer(asked) { index in
       var call = calls[index]
       call.progress = asked[index].state
-      return node.request(asked[index]) { [call, state = asked[index].state] in
-        call.reply($0.mapError { RPCError($0, of: state) })
+      return node.request(asked[index]) { [call, asked = asked[index]] in
+        call.reply(asked.result(of: $0))
       } resubmit: { [call] in
         call.postpone()
       }
-    }.enumerated().map { index, answer in answer.map { RPCOutcome($0, of: asked[index].state) } ?? .deferred }
+    }.enumerated().map { index, answer in answer.map { RPCOutcome(asked[index].result(of: $0)) } ?? .deferred }
   }
 }
 
 extension RegistryService.Call {
-  fileprivate init(_ call: RPCCall) {
+  /// What the caller gets for the answer of the node.
+  package func result(of answer: RequestScheduler.Answer) -> Result<[UInt8], RPCError> {
+    answer.map { state?.bytes(of: $0, options) ?? $0 }.mapError { RPCError($0, of: state) }
+  }
+
+  fileprivate init(_ call: RPCCall, _ defaults: CallDefaults) {
     self.init(caller: call.peer.publicKey, method: call.request.method, value: call.request.value)
+    if method == call.request.method, RegistryMethod.isAboutRecords(method) {
+      // Such a caller cannot be told that a write is only accepted, so it never waits longer than with `auto`.
+      let consistency = !writes ? defaults.consistency : defaults.wait == .stored ? .local : .current
+      options = consistency == .current ? .unstated : CallOptions(consistency)
+    }
     isAbandoned = { call.isAbandoned }
     state = call.progress as? CallState ?? CallState()
   }
 }
 
 extension RPCOutcome {
-  fileprivate init(_ answer: RequestScheduler.Answer, of state: CallState? = nil) {
+  fileprivate init(_ answer: RequestScheduler.Answer) { self.init(answer.mapError { RPCError($0) }) }
+
+  fileprivate init(_ result: Result<[UInt8], RPCError>) {
     self =
-      switch answer {
+      switch result {
       case .success(let value): .value(value)
-      case .failure(let failure): .failure(RPCError(failure, of: state))
+      case .failure(let error): .failure(error)
       }
   }
 }

@@ -48,7 +48,7 @@ extension RegistryService {
   ) throws -> (DatabaseView, RecordCollection) {
     let (given, source) = (try ChangePosition(text.string ?? text.text()), try ChangeSource(node))
     let (position, match) = (given.asSigned, try source.match(given.asSigned))
-    if given.unsignedHash != nil, call.options.consistency == .local {
+    if given.unsignedHash != nil, call.shownConsistency == .local {
       guard match == .found || match == .unsigned || source.cut.lacks(stateAt: position.length) else {
         throw RegistryFailure.stateGone(
           at: given, "its newest writes were not signed yet, and this node has reordered them or lacks them")

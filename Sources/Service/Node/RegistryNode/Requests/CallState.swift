@@ -12,7 +12,13 @@ package final class CallState: @unchecked Sendable {
   /// The state that ``executor`` reads.
   var queriedState: ChangePosition.State?
   var hasAwaitedLastingState = false
-  /// The signed length at which the call has found no changes, or has begun to wait for the outcome of its write.
+  /// How far the answer to a call with the consistency `current` holds; nil for other calls, and while that is open.
+  package internal(set) var standing: MarkedReply.Standing?
+  /// The state that a read with the consistency `current` shows; nil while that is open.
+  package internal(set) var shown: Consistency?
+  /// The log entry of a write with that consistency, from the moment it is added until the batch is committed.
+  var placedWrite: StoredWriteAnswers.Write?
+  /// The signed length at which the call has found no changes.
   var knownLength: UInt64?
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
@@ -29,7 +35,7 @@ package final class CallState: @unchecked Sendable {
   var continuesWithoutQuorum = false
   /// Whether the call has stored its write under an id, and waits for the outcome.
   var hasStored = false
-  /// Whether a write whose caller does not wait has stopped waiting for its outcome.
+  /// Whether a call that can do without signatures has stopped waiting for them.
   var hasGivenUpOnOutcome = false
   /// The ticket that such a write has got instead.
   package internal(set) var undecided: Ticket?
@@ -48,6 +54,11 @@ package final class CallState: @unchecked Sendable {
   package internal(set) var isTrial = false
 
   package init() {}
+
+  /// The bytes to send for the reply of a call with these options.
+  package func bytes(of reply: [UInt8], _ options: CallOptions) -> [UInt8] {
+    options.hasMarkedReply ? MarkedReply(standing ?? .final, reply).bytes : reply
+  }
 
   /// Makes ``isSigned(by:)`` wait for one write.
   ///

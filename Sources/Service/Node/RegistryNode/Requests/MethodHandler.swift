@@ -26,6 +26,7 @@ enum MethodHandler: Sendable {
     NodeMethod.proveState.rawValue: .read { service, call in
       try (try? ProvenReadRequest(decoding: call.value))?.answer(at: service.node) ?? StateReply(service.node).encoded()
     },
+    NodeMethod.writeTerms.rawValue: .read { service, _ in try WriteTerms(allowsIDs: service.allowsIDs()).bytes },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
     NodeMethod.useInvitation.rawValue: .write({ batch, bytes in try batch.useInvitation(bytes) }, looksAtRecords: true),
     "add-writer": changingMembers(.add),
@@ -54,10 +55,10 @@ enum MethodHandler: Sendable {
       try batch.appendPlain(Change(.delete, .entries, RegistryView.key(key.name)))
     },
     "get-entry": .read { service, call in
-      EntryResult(try service.entries(call.options.consistency).get((decode(call.value) as EntryName).name)).encoded()
+      EntryResult(try service.entries(call.shownConsistency).get((decode(call.value) as EntryName).name)).encoded()
     },
     "get-entry-by-drive-key": .read { service, call in
-      EntryResult(try service.entries(call.options.consistency).get(driveKey: (decode(call.value) as DriveKey).key))
+      EntryResult(try service.entries(call.shownConsistency).get(driveKey: (decode(call.value) as DriveKey).key))
         .encoded()
     },
     "list-entries": .read { service, call in try service.listEntries(decode(call.value), for: call).encoded() },
@@ -121,7 +122,7 @@ enum MethodHandler: Sendable {
         }, looksAtRecords: true)
     case .get(let collection):
       self = .read { service, call in
-        let record = try service.records(call.options.consistency).get(
+        let record = try service.records(call.shownConsistency).get(
           collection, collection.key(Self.json(call.value)))
         return try (record.map { try collection.json($0) } ?? .null).utf8()
       }

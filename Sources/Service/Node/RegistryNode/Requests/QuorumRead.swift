@@ -23,18 +23,30 @@ final class QuorumRead {
   private var freshness = Freshness()
   private var asked: UInt64
   private var own: Freshness.Answer?
+  private let startTime: UInt64
+  /// The newest questions that no majority has answered yet.
+  private var open: [(question: UInt64, time: UInt64)] = []
+  /// How long a majority took to answer the last questions.
+  private var roundTrips: [UInt64] = []
 
   /// Question numbers begin at the clock's time: the stage for peers may still hold answers to an earlier stage for calls.
   init(_ driver: NodeDriver, now: @escaping () -> UInt64) {
-    (self.driver, self.now, asked) = (driver, now, now() << 10)
+    (self.driver, self.now, asked, startTime) = (driver, now, now() << 10, now())
   }
 
   private var node: RegistryNode { driver.node }
 
   var prospect: Prospect { driver.prospect(at: now()) }
 
-  /// Whether so many indexers are known to be out of reach that the others are no majority.
-  var isLost: Bool { driver.lacksMajority(at: now()) }
+  /// Whether so many indexers are known to be out of reach that the others are no majority. A node that has just started
+  /// does not know that yet, although it has no peers.
+  var isLost: Bool { now() >= startTime + Patience.confirmation && driver.lacksMajority(at: now()) }
+
+  var hasOpenQuestion: Bool { !open.isEmpty }
+
+  /// How long a call with the consistency `current` waits for a majority's answer. The shortest round trip counts, since the
+  /// others may include a stalled link.
+  var patience: UInt64 { max(Patience.confirmation, min(4 * (roundTrips.min() ?? 0), 4_000)) }
 
   /// Returns the number of the next question. A call cannot use one in flight, whose answers may be older than the call.
   func join() -> UInt64 {
@@ -62,6 +74,7 @@ final class QuorumRead {
 
   func ask() {
     (asked, nextQuestionTime) = (asked + 1, now() + 100)
+    open = open.suffix(63) + [(asked, now())]
     own = node.answer(to: asked)
     driver.ask(asked, at: now())
   }
@@ -74,6 +87,9 @@ final class QuorumRead {
       let signed = Checkout(key: node.base.systemKey, length: try node.base.view(RegistryView.name).signedLength)
       freshness.hear(answers, signed: signed, voters: node.base.activeIndexers)
     }
+    guard let newest = open.lastIndex(where: { $0.question <= freshness.confirmed }) else { return }
+    roundTrips = roundTrips.suffix(7) + [now() - open[newest].time]
+    open.removeFirst(newest + 1)
   }
 }
 

@@ -22,7 +22,7 @@ extension RegistryService {
   /// The records for a query without `at`. A query that has yielded continues in the state in which it began, and starts
   /// over if a reordering or a compaction has removed that state.
   func records(for call: Call) throws -> DatabaseView {
-    guard let state = call.state, let begun = state.queriedState else { return try records(call.options.consistency) }
+    guard let state = call.state, let begun = state.queriedState else { return try records(call.shownConsistency) }
     let source = try ChangeSource(node)
     if state.executor != nil, begun.length <= source.log.length, !source.cut.lacks(stateAt: begun.length),
       try source.state(at: begun.length) == begun
@@ -30,7 +30,7 @@ extension RegistryService {
       return try node.records.signed(begun.length)
     }
     state.executor = nil
-    guard call.options.consistency == .local else { return try records(call.options.consistency) }
+    guard call.shownConsistency == .local else { return try records(call.shownConsistency) }
     return try node.records.signed(lastingLength(for: state))
   }
 

@@ -44,6 +44,19 @@ public final class RegistryService {
     /// Whether the call adds or removes a member.
     var changesMembers: Bool { RegistryMethod.named(method)?.need == .admin }
 
+    /// Whether the call is a write that must stay behind its caller's earlier writes, and ahead of the later ones.
+    var keepsOrder: Bool { options.keepsOrder ? writes : changesMembers }
+
+    /// Whether the call gets another answer than a timeout if no signatures come.
+    var mayDoWithoutSignature: Bool {
+      options.consistency == .current || options.consistency == .local && options.countsOnce
+    }
+
+    /// The state that a read shows, once it has waited for what its consistency asks.
+    var shownConsistency: Consistency {
+      options.consistency == .current ? state?.shown ?? .local : options.consistency
+    }
+
     public init(caller: Fixed32, method: String, value: [UInt8]) {
       self.caller = caller
       self.method = method
@@ -108,8 +121,11 @@ public final class RegistryService {
   var quorum: QuorumRead?
   /// Whether the other members do not let the node in, and so would never see its writes.
   var isShutOut: () -> Bool = { false }
-  /// The callers whose change of the members from an earlier batch still waits for a quorum.
-  var memberChangers: () -> Set<Fixed32> = { [] }
+  /// The callers whose write from an earlier batch still waits for a quorum, and must not be overtaken.
+  var heldCallers: () -> Set<Fixed32> = { [] }
+  /// What callers get that cannot pass options, or pass none over HTTP.
+  package var defaults = CallDefaults()
+  var operationSurvey = OperationSurvey()
 
   /// What each caller may still read in this batch; see ``share(of:_:)``.
   private var shares: [Fixed32: Int] = [:]
@@ -156,7 +172,7 @@ public final class RegistryService {
           writes.append((index, operations, grant))
           looksAtRecords = looksAtRecords || looks || node.base.isPassive || call.load != nil
         }
-        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.options != CallOptions()
+        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.options.mayLookAtRecords
       } catch {
         results[index] = outcome(of: error)
       }
@@ -164,12 +180,16 @@ public final class RegistryService {
 
     func append() throws {
       var batch = WriteBatch(self, isReadingOnly: isReadingOnly)
-      lazy var changers = memberChangers()
+      lazy var held = heldCallers()
       for (index, operations, grant) in writes {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
-          if calls[index].changesMembers, changers.contains(calls[index].caller) { throw Wait.earlierChange }
+          if calls[index].keepsOrder, held.contains(calls[index].caller) {
+            // The call shares the next question with its neighbours, so that each does not cost a round trip of its own.
+            if let state = calls[index].state, state.question == nil { state.question = quorum?.join() }
+            throw Wait.earlierChange
+          }
           try batch.turn(to: calls[index].load)
           results[index] = .reply(
             try ConsistencyGuard(service: self, call: calls[index]).write(operations, grant, to: &batch))
@@ -178,7 +198,7 @@ public final class RegistryService {
           || error is MembersInDoubt || error is MemberRefusal || error is Wait
         {
           results[index] = Outcome(error)
-          if results[index] == .suspended(.quorum), calls[index].changesMembers { changers.insert(calls[index].caller) }
+          if results[index] == .suspended(.quorum), calls[index].keepsOrder { held.insert(calls[index].caller) }
         }
       }
       try batch.flush()
@@ -197,6 +217,10 @@ public final class RegistryService {
       for (index, _, _) in writes where results[index].isStored { results[index] = outcome(of: error) }
       // The reads below must see the stored state, not the state that failed to commit.
       try? node.base.refresh()
+    }
+    var storedWrites = StoredWriteAnswers(self)
+    for (index, _, _) in writes where calls[index].options.consistency == .current {
+      if case .reply(let reply) = results[index] { results[index] = storedWrites.outcome(of: calls[index], reply) }
     }
     var byteCount = 0
     for (index, answer) in reads {
@@ -284,4 +308,9 @@ public final class RegistryService {
     guard case AutobaseError.notWritable = error, node.base.isRecovering else { return Outcome(error) }
     return Outcome(AppendRefusal(state: .recovering))
   }
+}
+
+extension CallOptions {
+  /// Whether these options can make a plain put depend on the stored records.
+  fileprivate var mayLookAtRecords: Bool { countsOnce || consistency == .settled }
 }

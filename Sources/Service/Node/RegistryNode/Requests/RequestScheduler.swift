@@ -69,7 +69,7 @@ package final class RequestScheduler {
     waits.timeoutMilliseconds = scale(waits.timeoutMilliseconds)
     waits.onDeadline = { [unowned self] in onDeadline?() }
     (service.quorum, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
-    service.memberChangers = { [weak waits] in waits?.memberChangers ?? [] }
+    service.heldCallers = { [weak waits] in waits?.heldCallers ?? [] }
     service.isShutOut = { [unowned driver] in driver.isShutOut }
     service.usesFeatureGate = true
     service.card = { [unowned driver] in driver.card(of: $0) }
@@ -210,6 +210,7 @@ package final class RequestScheduler {
   }
 
   private func finalAnswer(_ request: Request, after action: WaitQueue.Action) -> Answer? {
+    if action == .succeed { return .success([]) }
     guard case .fail(let failure) = action else {
       request.resubmit()
       return nil

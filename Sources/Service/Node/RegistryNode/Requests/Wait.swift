@@ -25,7 +25,7 @@ enum Outcome: Equatable {
   /// Whether a write with this outcome is in the node's log, as far as it has changed anything.
   var isStored: Bool {
     switch self {
-    case .reply, .suspended(.signature(isStored: true)): true
+    case .reply, .suspended(.signature(isStored: true)), .suspended(.plainSuccess): true
     case .failed, .suspended: false
     }
   }
@@ -50,11 +50,14 @@ enum Wait: Error, Equatable {
   case blocks(String)
   /// A majority's confirmation that the node's signed state is current.
   case quorum
-  /// The same caller's earlier change of the members, which waits for a quorum and must not be overtaken.
+  /// The same caller's earlier write, which waits for a quorum and must not be overtaken.
   case earlierChange
   /// The signatures of a majority: on stored writes, or on the records by which a write is to be judged.
   case signature(isStored: Bool)
-  /// For a moment, the signatures that keep a reordering from replacing the state that a list is about to read.
+  /// The signatures on the stored write of a caller that cannot be told "accepted". The call succeeds when the wait ends, with or
+  /// without them.
+  case plainSuccess
+  /// For a moment, the signatures that keep a reordering from replacing the state that a read is about to show.
   case lastingState
   /// New signed changes, for a long poll.
   case changes
@@ -70,7 +73,7 @@ enum Wait: Error, Equatable {
     case .blocks(let reason): .missingBlock(reason)
     case .quorum, .earlierChange:
       .refused("A majority of the indexers has not confirmed that the node's state is current", .noMajority)
-    case .signature(isStored: true), .lastingState:
+    case .signature(isStored: true), .plainSuccess, .lastingState:
       .refused("The node has stored its writes, but a majority of the indexers has not signed them yet", .notSigned)
     case .signature(isStored: false):
       .refused(

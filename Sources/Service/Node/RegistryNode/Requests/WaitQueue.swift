@@ -15,6 +15,8 @@ final class WaitQueue {
     /// Return it to its connection, which submits it again when the caller has read earlier replies.
     case resubmit
     case fail(RegistryFailure)
+    /// Send an empty reply.
+    case succeed
   }
 
   private struct Entry {
@@ -32,7 +34,7 @@ final class WaitQueue {
     let deadline: UInt64
     let onTimeout: Action
     /// The answer when the node begins to stop. Nil if the request can still finish while connections drain.
-    let onShutdown: RegistryFailure?
+    let onShutdown: Action?
   }
 
   /// The table of all waits.
@@ -47,35 +49,42 @@ final class WaitQueue {
       Rule(
         isOver: { $0.mayHaveBlocks($1.request) }, onWake: .run,
         deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: nil)
+    case .quorum where request.call.options.consistency == .current:
+      Rule(
+        isOver: { $0.isConfirmedOrLate($1) }, pollTime: max(now, quorum.nextQuestionTime), onWake: .run,
+        deadline: .max, onTimeout: .run, onShutdown: .fail(.stopping))
     case .quorum:
       Rule(
         isOver: { $0.isQuorumDecided($1) }, pollTime: max(now, quorum.nextQuestionTime), onWake: .run,
-        deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
+        deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .fail(wait.failure),
+        onShutdown: .fail(.stopping))
     case .earlierChange:
       Rule(
-        isOver: { !$0.snapshot.memberChangers.contains($1.request.call.caller) },
+        isOver: { !$0.snapshot.heldCallers.contains($1.request.call.caller) },
         pollTime: now + Self.lockPollMilliseconds, onWake: .run,
-        deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
-    case .signature where request.call.options.countsOnce && request.call.options.consistency == .local:
-      Rule(
-        isOver: { $0.isSigned($1.request.call) || $0.givesUpOnOutcome($1) },
-        pollTime: now + (now == entry.since ? 1 : 250), onWake: .resubmit,
-        deadline: request.call.isAbandoned() ? 0 : request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
-        onShutdown: wait.failure)
+        deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
+        onShutdown: .fail(.stopping))
     case .signature:
       Rule(
-        isOver: { $0.isSigned($1.request.call) },
+        isOver: { $0.isSigned($1.request.call) || $1.request.call.mayDoWithoutSignature && $0.givesUpOnOutcome($1) },
+        pollTime: request.call.mayDoWithoutSignature ? now + Self.majorityPollMilliseconds : .max,
         onWake: request.call.method == RegistryMethod.waitSigned ? .run : .resubmit,
         deadline: request.call.isAbandoned() ? 0 : request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
-        onShutdown: wait.failure)
+        onShutdown: .fail(wait.failure))
+    case .plainSuccess:
+      Rule(
+        isOver: { $0.isSigned($1.request.call) || $0.givesUpOnOutcome($1) },
+        pollTime: now + Self.majorityPollMilliseconds, onWake: .succeed,
+        deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .succeed, onShutdown: .succeed)
     case .lastingState:
       Rule(
-        isOver: { $0.isSigned($1.request.call) }, onWake: .resubmit,
-        deadline: entry.since + Self.lastingStateMilliseconds, onTimeout: .resubmit, onShutdown: .stopping)
+        isOver: { $0.isSigned($1.request.call) || $0.isStalled($1, for: $0.quorum.patience) },
+        pollTime: now + Self.majorityPollMilliseconds, onWake: .resubmit,
+        deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .resubmit, onShutdown: .fail(.stopping))
     case .changes:
       Rule(
         isOver: { $0.snapshot.signedLength != $1.request.call.state?.knownLength }, onWake: .resubmit,
-        deadline: request.start + Self.shortTimeoutMilliseconds, onTimeout: .resubmit, onShutdown: .stopping)
+        deadline: request.start + Self.shortTimeoutMilliseconds, onTimeout: .resubmit, onShutdown: .fail(.stopping))
     case .yield:
       Rule(isOver: { _, _ in true }, onWake: .resubmit, deadline: 0, onTimeout: .resubmit, onShutdown: nil)
     }
@@ -83,8 +92,8 @@ final class WaitQueue {
 
   /// The time limit for a quorum and for a long poll. Callers give up after ten seconds, and should get an answer before.
   private static let shortTimeoutMilliseconds: UInt64 = 5_000
-  /// A list can do without signatures, so it waits for them only as long as a healthy cluster may take.
-  private static let lastingStateMilliseconds: UInt64 = 1_000
+  /// Nothing signals that a majority has fallen silent.
+  private static let majorityPollMilliseconds: UInt64 = 100
   /// Nothing signals that another process has released the store's lock without a commit.
   private static let lockPollMilliseconds: UInt64 = 5
 
@@ -104,6 +113,8 @@ final class WaitQueue {
   /// When writes last waited for a program, for the node's own worker, or for peers to confirm the log. Those waits end by
   /// themselves.
   private var excusedTime: UInt64 = 0
+  /// The signed length at the last pass over the queue, and when it last grew.
+  private var progress: (length: UInt64?, time: UInt64) = (nil, 0)
   private var isStopping = false
   private lazy var snapshot = Snapshot(self)
   private var node: RegistryNode { driver.node }
@@ -113,7 +124,7 @@ final class WaitQueue {
     private unowned let queue: WaitQueue
     lazy var mayWrite = queue.mayWrite(hasWrites: true)
     lazy var signedLength = try? queue.node.base.view(RegistryView.name).signedLength
-    lazy var memberChangers = queue.memberChangers
+    lazy var heldCallers = queue.heldCallers
     lazy var prospect = queue.quorum.prospect
     lazy var lacksMajority = queue.quorum.isLost
 
@@ -138,12 +149,16 @@ final class WaitQueue {
   func add(_ request: Request, _ wait: Wait) -> Action? {
     _ = hasExcusedWait()
     let entry = Entry(request: request, wait: wait, since: now())
+    // A call that has given up on signatures comes back only if it has no other answer.
+    if case .signature = wait, request.call.state?.hasGivenUpOnOutcome == true {
+      return fail(request, with: wait.failure)
+    }
     let rule = rule(for: entry, at: entry.since)
     if let action = cutOff(request, by: rule, at: entry.since) { return action }
     entries.append(entry)
     // The question of a quorum read requests votes by itself.
     switch wait {
-    case .signature, .lastingState: driver.requestVotes(at: entry.since)
+    case .signature, .plainSuccess, .lastingState: driver.requestVotes(at: entry.since)
     case .changes: driver.requestVotesForFollower(at: entry.since)
     default: break
     }
@@ -157,6 +172,7 @@ final class WaitQueue {
     _ = hasExcusedWait()
     snapshot = Snapshot(self)
     let now = now()
+    if progress.length != snapshot.signedLength { progress = (snapshot.signedLength, now) }
     if entries.contains(where: { $0.wait == .changes }) { driver.requestVotesForFollower(at: now) }
     var finished: [(request: Request, action: Action)] = []
     entries = entries.filter { entry in
@@ -189,6 +205,8 @@ final class WaitQueue {
   /// Handles ``nextDeadline``. Call ``takeFinished()`` afterwards, which sets the next one.
   func expire() {
     nextDeadline = nil
+    // An answer that comes too late for its call still tells how long a round trip takes.
+    if !isQuorumAwaited, quorum.hasOpenQuestion { quorum.update() }
     if isQuorumAwaited, quorum.nextQuestionTime <= now() { quorum.ask() }
   }
 
@@ -201,12 +219,11 @@ final class WaitQueue {
 
   /// The action for a request that may not wait any longer. For any other, sets the alarm and returns nil.
   private func cutOff(_ request: Request, by rule: Rule, at now: UInt64) -> Action? {
-    if isStopping, let failure = rule.onShutdown { return fail(request, with: failure) }
-    guard now >= rule.deadline else {
+    guard let action = (isStopping ? rule.onShutdown : nil) ?? (now >= rule.deadline ? rule.onTimeout : nil) else {
       setAlarm(min(rule.pollTime, rule.deadline))
       return nil
     }
-    return if case .fail(let failure) = rule.onTimeout { fail(request, with: failure) } else { rule.onTimeout }
+    return if case .fail(let failure) = action { fail(request, with: failure) } else { action }
   }
 
   /// A request about a stored write gets `NOT_SIGNED`, whatever it waited for last: other codes say that nothing was stored.
@@ -236,9 +253,9 @@ final class WaitQueue {
   /// Whether a request waits for the right to append.
   var isLockAwaited: Bool { entries.contains { if case .writeLock = $0.wait { true } else { false } } }
 
-  /// The callers whose change of the members waits for a quorum.
-  var memberChangers: Set<Fixed32> {
-    Set(entries.lazy.filter { $0.wait == .quorum && $0.request.call.changesMembers }.map(\.request.call.caller))
+  /// The callers with a write that waits for a quorum, and must not be overtaken.
+  var heldCallers: Set<Fixed32> {
+    Set(entries.lazy.filter { $0.wait == .quorum && $0.request.call.keepsOrder }.map(\.request.call.caller))
   }
 
   private var isQuorumAwaited: Bool { entries.contains { $0.wait == .quorum } }
@@ -264,15 +281,26 @@ final class WaitQueue {
     return state.hasGivenUpOnQuorum
   }
 
-  /// Whether a write whose caller does not wait should get its ticket. Heartbeats take too long to reveal a link that
-  /// only drops packets, so it is enough that nothing gets signed.
+  /// The same for a call with the consistency `current`, which never fails for lack of a majority.
+  private func isConfirmedOrLate(_ entry: Entry) -> Bool {
+    guard let state = entry.request.call.state, !quorum.hasConfirmed(state) else { return true }
+    state.hasGivenUpOnQuorum = snapshot.lacksMajority || now() >= entry.since + quorum.patience
+    return state.hasGivenUpOnQuorum
+  }
+
+  /// Whether a call should stop waiting for the signatures of a write.
   private func givesUpOnOutcome(_ entry: Entry) -> Bool {
     guard let state = entry.request.call.state else { return false }
-    state.knownLength = state.knownLength ?? snapshot.signedLength
-    state.hasGivenUpOnOutcome =
-      snapshot.lacksMajority
-      || state.knownLength == snapshot.signedLength && now() >= entry.since + Self.shortTimeoutMilliseconds
+    let isCurrent = entry.request.call.options.consistency == .current
+    let limit = isCurrent ? max(Patience.signature, quorum.patience) : Self.shortTimeoutMilliseconds
+    state.hasGivenUpOnOutcome = isStalled(entry, for: limit)
     return state.hasGivenUpOnOutcome
+  }
+
+  /// Whether no signature is to be expected. Heartbeats take too long to reveal a link that only drops packets, so it is
+  /// enough that nothing has been signed for some time.
+  private func isStalled(_ entry: Entry, for milliseconds: UInt64) -> Bool {
+    snapshot.lacksMajority || now() >= max(entry.since, progress.time) + milliseconds
   }
 
   /// Whether the signatures have arrived. An error wakes the call, too: its handler then reports it.

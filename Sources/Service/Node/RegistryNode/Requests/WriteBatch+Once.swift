@@ -1,5 +1,7 @@
+import Autobase
 import CompactEncoding
 package import Definitions
+import Hypercore
 import JSON
 import Registry
 
@@ -10,6 +12,7 @@ extension WriteBatch {
   /// - Returns: false for the retry of a write that has taken effect, which must do nothing more.
   /// - Throws: the stored ``WriteRefusal`` for the retry of a refused write.
   package mutating func isNew(_ request: WriteRequest) throws -> Bool {
+    context.request = request
     guard let consistency = context.consistency, consistency.call.options.countsOnce else { return true }
     try claim(request)
     guard !isReadingOnly else { throw Wait.otherWriter }
@@ -20,7 +23,7 @@ extension WriteBatch {
     guard let id = try ids.first(where: { try seen.outcome(of: $0) != nil }) else {
       // An earlier attempt may already be signed at other nodes.
       if hasKey { try requireFresh() }
-      (context.id, context.request) = (ids[0], request)
+      context.id = ids[0]
       if hasKey { keyed.insert(ids[0]) }
       return true
     }
@@ -71,18 +74,23 @@ extension WriteBatch {
 
   var countsOnce: Bool { context.id != nil }
 
-  /// Whether to put a record even if an equal one is stored. The stored one may be stale, and a `settled` call with an
-  /// id gets no second attempt: its id would mark it as done without the put.
-  package var mustPutEqual: Bool { countsOnce && context.consistency?.call.options.consistency == .settled }
+  /// Whether to put a record even if an equal one is stored. The stored one may be stale, and a call with an id gets no
+  /// second attempt at a fresh state: its id would mark it as done without the put.
+  package var mustPutEqual: Bool { mustStore || countsOnce && context.consistency?.needsFinalAnswer == true }
 
   /// Logs the id of a call that has changed nothing. Otherwise its retry at another node could undo newer writes.
   mutating func end() throws { if countsOnce, !context.hasAdded { try add([]) } }
 
-  /// Stores the id of a write that the node has refused by itself, so that its repeats are refused, too.
+  /// Stores the id of a write that the node has refused by itself, so that its repeats are refused, too. A write that
+  /// ``mustStore`` gets an id here, so that it has a ticket.
   ///
   /// - Returns: false unless the write has an id and exactly one change.
   mutating func noteRefusal() throws -> Bool {
     guard case .changes(let changes, _)? = context.request, changes.count == 1 else { return false }
+    if mustStore, context.id == nil, let log = node.base.local, try gate.doubtAboutAll() == nil {
+      context.id = WriteID(key: log.key.bytes, method: "\(log.length + UInt64(waiting.count))", request: [])
+    }
+    guard context.id != nil else { return false }
     let (change, collection) = (changes[0], changes[0].collection)
     // Of two writes that contradict each other, one is refused in any order. The other one changes nothing.
     func write(_ kind: Change.Kind, _ record: Value, if condition: Change.Condition) -> DatabaseOperation {
@@ -92,7 +100,9 @@ extension WriteBatch {
       try add([write(.delete, found, if: .absent), write(.delete, found, if: .unchanged(found))])
     } else if change.kind == .put {
       try add([write(.put, change.value, if: .unchanged(change.value)), write(.put, change.value, if: .absent)])
-    } else if context.consistency?.givesUpOnOutcome == true, let blank = try? collection.blankRecord(change.value) {
+    } else if mustStore || context.consistency?.givesUpOnOutcome == true,
+      let blank = try? collection.blankRecord(change.value)
+    {
       // The caller gets a ticket, which can only tell a refusal that the view has noted.
       try add([write(.delete, blank, if: .absent), write(.delete, blank, if: .unchanged(blank))])
     } else {

@@ -23,9 +23,13 @@ package struct WriteBatch {
     let consistency: ConsistencyGuard?
     /// Set by a write that another order of the log entries can still refuse.
     var ticket: Ticket?
+    /// The log entry of the call's last operation.
+    var place: Ticket?
+    /// Whether the node's records cannot give the call a final answer. The call is then stored, for the common order to decide.
+    var mustStore = false
     /// Whether the call has added an operation.
     var hasAdded = false
-    /// Whether the call has added an operation that is refused here, since a retry at another node might succeed.
+    /// Whether the call has added an operation that is refused here, since it may hold in the common order.
     var isLeftToOrder = false
     /// The id of a new idempotent write.
     var id: WriteID?
@@ -88,7 +92,8 @@ package struct WriteBatch {
     if gate == nil { self.gate.isOpen = !service.usesFeatureGate }
   }
 
-  /// Suspends the call for a fresh read if its caller waits for signatures. Call it before an effect that depends on the state.
+  /// Suspends the call for a fresh read unless its caller only waits for the disk.
+  /// Call it before an effect that depends on the state.
   func requireFresh() throws { try context.consistency?.requireFresh() }
 
   /// Whether the node's state has nothing that is not signed.
@@ -116,7 +121,7 @@ package struct WriteBatch {
     let hasTicket = hasTicket || context.repaired != nil
     unread += asked
     defer {
-      if hasTicket, context.hasAdded { issueTicket() }
+      if context.hasAdded { notePlace(isTicket: hasTicket) }
       if context.id == nil { waiting += followUps }
     }
     guard let id = context.id else {
@@ -165,9 +170,10 @@ package struct WriteBatch {
       .asSeen(AsSeen(try operation.encoded(), sights, time: time, expiry: lifetime > 0 ? time + lifetime : 0)))
   }
 
-  /// Runs a check that `apply` will repeat. A call with an id passes anyway, so that `apply` records its outcome.
+  /// Runs a check that `apply` will repeat. A call with an id, or one that ``mustStore``, passes anyway, so that `apply`
+  /// records its outcome.
   mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
-    do { try body(&self) } catch is WriteRefusal where countsOnce { context.isLeftToOrder = true }
+    do { try body(&self) } catch is WriteRefusal where countsOnce || mustStore { context.isLeftToOrder = true }
   }
 
   /// Checks that the caller may write a name, and records the name for the audit log.
@@ -336,7 +342,9 @@ package struct WriteBatch {
     try requireFresh()
     let (old, holder) = (try entry(names.name), try entry(names.newName))
     let fits = (try? ModelOperation(decoding: operation.encoded())) != nil
-    if fits, countsOnce { return try append(operation) }
+    if fits, try countsOnce || mustStore && (old == nil || holder != nil) && gate.doubtAboutPlainCalls() == nil {
+      return try append(operation)
+    }
     guard var entry = old else { throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry) }
     guard holder == nil else { throw RegistryFailure.refused("The entry \(names.newName) already exists", .nameTaken) }
     // Another member may be taking the name, or adding the first version. Only `rename-model` looks at that in the common order.
@@ -350,8 +358,9 @@ package struct WriteBatch {
     try appendEach([Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value)])
   }
 
-  private mutating func issueTicket() {
-    context.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+  private mutating func notePlace(isTicket: Bool) {
+    context.place = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+    if isTicket { context.ticket = context.place }
   }
 
   func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
@@ -365,10 +374,13 @@ package struct WriteBatch {
     }
   }
 
-  // MARK: What members know
+  // MARK: Who decides
 
-  /// Whether writes with conditions can be decided in the common order.
-  package mutating func allKnowConditions() throws -> Bool { try gate.doubt(about: .write([])) == nil }
+  /// Whether the node's records cannot give the call a final answer, so that the call must not be refused because of them.
+  package var mustStore: Bool { context.mustStore }
+
+  /// Whether no other member can write between a check of the records and the commit.
+  package var isOnlyMember: Bool { node.base.info.members == 1 && node.isOnlyIndexer }
 }
 
 extension DatabaseOperation {

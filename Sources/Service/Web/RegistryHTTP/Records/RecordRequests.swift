@@ -72,20 +72,18 @@ struct RecordRequests: Sendable {
       let found = try batch.record(of: collection, key: key)
       before.exists = found != nil
       var decided = change
-      // What holds here and now must still hold at the place of the write in the common order. Clients of `/entries`
-      // that do not wait expect a final answer, and logs that every node of a registry can read.
-      if try checkConditions(found),
-        try !form.isEntries || change.kind == .patch || options.waits && batch.allKnowConditions()
-      {
+      // What holds here and now must still hold at the place of the write in the common order. Under `/entries`, the condition
+      // stays out of the log if the client does not wait, or nobody else writes, so that a workshop node can read the log.
+      if try checkConditions(found), !form.isEntries || change.kind == .patch || options.waits && !batch.isOnlyMember {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
-      guard isPut || found != nil else { throw missing }
+      guard isPut || found != nil || batch.mustStore else { throw missing }
       if ensures, decided.condition == nil, !batch.mustPutEqual,
         try found.map({ try collection.bytes($0) }) == collection.bytes(change.value)
       {
         return
       }
-      batch.wasMissing = found == nil
+      batch.wasMissing = isPut && found == nil
       // A put that does not wait is answered with its record, not with a ticket.
       if isPut, !options.waits { batch.declineRecords() }
       try batch.append([decided])
@@ -100,6 +98,7 @@ struct RecordRequests: Sendable {
       return .json(try collection.json(record), before.exists ? .ok : .created, fields)
     }
     var answer = WriteAnswer(options: options)
+    if request.method == "POST" { answer.recordPath = try form.path(of: change.value) }
     answer.replied = {
       guard options.prefersRecords, let json = $0["records"]?[0], !json.isNull else { return nil }
       // The schema may have gained a field since the request was read. The tag is not known then.

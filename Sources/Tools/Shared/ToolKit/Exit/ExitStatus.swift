@@ -16,4 +16,6 @@ public enum ExitStatus: Int32, Sendable, CaseIterable {
   case incompatible = 6
   /// The local system failed: disk full, no permission, missing file.
   case localIO = 7
+  /// No majority has confirmed the result: a write is stored but only accepted, or a read shows one node's own state.
+  case unconfirmed = 8
 }

@@ -19,6 +19,10 @@ public struct Settings: Sendable {
     case identity
     /// The longest time to wait.
     case timeout
+    /// When a write of records is answered.
+    case wait
+    /// Which state a read of records shows.
+    case consistency
     /// Nodes of the DHT that is to be used.
     case dht
     /// Who may read from a server over HTTP.
@@ -33,6 +37,8 @@ public struct Settings: Sendable {
       case .sync: StoreLocation.Sync.full.rawValue
       case .dht: "none"
       case .cache: "256M"
+      case .wait: "auto"
+      case .consistency: "current"
       case .server, .identity, .timeout, .httpRead, .httpURL: nil
       }
     }
@@ -59,6 +65,14 @@ public struct Settings: Sendable {
 
   /// The value from the environment, else from the file, else nil.
   public func value(_ name: Name) -> String? { System.environment(name.variable) ?? file?.values[name] }
+
+  /// The same, converted by `parse`, whose error says which values are expected.
+  package func value<Value>(_ name: Name, parse: (String) throws -> Value) throws(ToolError) -> Value? {
+    guard let text = value(name), !text.isEmpty else { return nil }
+    do { return try parse(text) } catch {
+      throw ToolError(.usage, "\(place(of: name)): invalid value \(text) of the setting \(name.rawValue): \(error)")
+    }
+  }
 
   /// Where the value was set, for messages: the variable, or the file and line.
   public func place(of name: Name) -> String {
