@@ -16,10 +16,11 @@ extension RPCCallTool: ToolHelp {
 
   static func optionGroups(of verb: String) -> KeyValuePairs<String, String> {
     [
-      "Common options": "--store --server --identity --wait-signed --consistency --timeout",
+      "Common options": "--store --server --identity --timeout",
       "Queries with list methods": "--where --search --sort --reverse --limit --all --count --explain",
       "Loading many records": "--batch --check --keep-going --atomic --progress --encoding --short-rows",
       "Safe writes": "--if-absent --if-unchanged --once --idempotency-key --return",
+      "Waiting for a majority": "--wait --wait-signed --consistency",
       "Output": "--csv --exact --json --hex",
       "Connecting": "--ping --make-identity --retries --base --system --dht --channel --channel-id",
       "Methods with their own encoding": "--raw --binary --schema --hyperschema --request --response",
