@@ -1,6 +1,7 @@
 package import HypercoreCrypto
 import JSON
 package import NodeServer
+import RegistryCalls
 package import RegistryNode
 import RegistryToolKit
 import StoreToolKit
