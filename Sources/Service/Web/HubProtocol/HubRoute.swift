@@ -185,6 +185,18 @@ package enum HubRoute: Equatable, Sendable {
     }
   }
 
+  /// Whether it reads where a branch or tag of a model points. What a whole commit id names never changes.
+  package var looksUpRefs: Bool {
+    guard case .model(_, let action) = self else { return false }
+    switch action {
+    case .information(let revision), .tree(let revision, _), .paths(let revision), .commits(let revision),
+      .changes(let revision), .card(let revision), .file(let revision, _), .link(let revision, _):
+      return revision.utf8.count < 40 || !revision.allSatisfy(\.isHexDigit)
+    case .refs, .versions, .manifest, .describeRollback: return true
+    default: return false
+    }
+  }
+
   /// The parameters of the query that the server honours; nil where none can change the answer.
   package var parameters: Set<String>? {
     switch self {

@@ -180,6 +180,7 @@ package final class Hub: Sendable {
           + "that a repeated commit is applied only once")
     }
     if route.needsFreshState { try readerPool.catchUp(for: request) }
+    if route.looksUpRefs { try confirmRefs(for: &request) }
     let (changes, uploadHandler) = (
       CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, presignedURLs)
     )
@@ -226,6 +227,18 @@ package final class Hub: Sendable {
         "this server does not support \(request.head.method) "
           + "\(request.target.path); it serves only models and data sets")
     }
+  }
+
+  /// Lets a majority confirm that the store has the newest branches and tags. Without one, the client gets what the store has
+  /// and a warning: after an error, it would silently use its own cache.
+  private func confirmRefs(for request: inout HubRequest) throws {
+    guard try !readerPool.borrow({ try $0.current(\.isOnlyIndexer) }) else { return }
+    // Others can move a ref without a commit to this store.
+    request.cache = nil
+    guard (try? readerPool.client().confirmState(awaitsWrites: false)) != true else { return }
+    request.warn(
+      "no majority of the nodes has confirmed this node's branches and tags, so it may serve a version that was withdrawn"
+    )
   }
 
   private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {

@@ -6,7 +6,7 @@ import Synchronization
 /// again, and the event loop answers them from here.
 ///
 /// They are valid for one state of the store, so any commit ends them all: nothing here knows of branches, names or deletions.
-/// Permissions are not cached.
+/// Permissions are not cached, nor is a response that needs the confirmation of other nodes.
 final class ResponseCache: Sendable {
   /// All of a plain request that its response depends on.
   struct Key: Hashable {

@@ -35,8 +35,12 @@ package struct RegistryAccess {
     }
   }
 
-  /// Reads the registry. If it lacks `NAME[@REVISION]`, lets a running node catch up and reads again.
+  /// Reads the registry, after a store's running node has had a moment to learn where branches and tags point. If the registry
+  /// lacks `NAME[@REVISION]`, lets a running node catch up and reads again.
   package func read(naming text: String) throws -> SignedRegistry {
+    if case .store(let member, _) = place, member.isRunning, try !member.current(\.isOnlyIndexer) {
+      _ = try? client().confirmState(awaitsWrites: false)
+    }
     let first = try read()
     if case .store(let member, _) = place, !member.isRunning { return first }
     return try first.catchUp(toKnow: text, at: client) ? read() : first

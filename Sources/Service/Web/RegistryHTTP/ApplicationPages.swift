@@ -15,7 +15,8 @@ package struct ApplicationPages: Sendable {
     guard let origin = access.applicationOrigin(of: request) else { return ["Vary": "Origin"] }
     return [
       "Vary": "Origin", "Access-Control-Allow-Origin": origin,
-      "Access-Control-Expose-Headers": "ETag, Link, Location, Preference-Applied, Retry-After",
+      "Access-Control-Expose-Headers":
+        "Content-Location, ETag, Expected-Outcome, Link, Location, Preference-Applied, Retry-After",
     ]
   }
 

@@ -53,6 +53,8 @@ struct DiffCommand: ParsableCommand {
       return try LoadUndo(load: load, opened: OpenView(location, view), location: location).run(collection: collection)
     }
     let opened = try OpenView(location, view, isPast: before?.isNumber == true && after?.isNumber == true)
+    // The second state stays the newest one, since the first may lie beyond the signed length.
+    if after == nil { try opened.chooseState(nil, location, nil) }
     let state = try opened.current()
     let specification: Specification
     do { specification = try opened.read { try opened.specification(of: state) } } catch let unknown as UnknownSchema {

@@ -68,7 +68,7 @@ struct ScanCommand: ParsableCommand {
       let needsCheck = version.at?.isNumber == true && (view.view == nil || view.spec != nil)
       var specification: Specification?
       do { if needsCheck { specification = try opened.specification(of: state) } } catch is UnknownSchema {}
-      let length = try state.length(version.at, specification)
+      let length = try state.length(version.at ?? opened.defaultLength, specification)
       return try Hyperbee(state.log).at(length).range(range, reverse: order.reverse, limit: order.limit)
     }
     try opened.forEach({ try entries.next() }) { try writer.write($0) }

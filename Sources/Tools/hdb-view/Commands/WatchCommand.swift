@@ -47,7 +47,7 @@ struct WatchCommand: ParsableCommand {
 
   func validate() throws {
     if let count, count < 1 { throw ValidationError("--count must be at least 1") }
-    if since != nil, version.at != nil, version.consistency ?? .local == .local {
+    if since != nil, version.at != nil, !version.isSigned {
       throw ValidationError("--since and --at cannot be combined, because both say where to begin")
     }
   }

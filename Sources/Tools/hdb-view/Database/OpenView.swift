@@ -33,6 +33,8 @@ final class OpenView {
   /// Whether the view was found to be a registry.
   private var isRegistry = false
   private var wasEmpty = false
+  /// The state to read if the command line names none; nil for the newest one.
+  private(set) var defaultLength: LengthArgument?
 
   private enum Source {
     case registry(RegistryNode)
@@ -114,19 +116,43 @@ final class OpenView {
         .usage, "--consistency local works only on a node's own store",
         hint: "use `rpc-call` to read the local state of another node")
     case (.fresh?, _): try catchUp(location, peers)
+    case _ where !follows && version.at == nil: try chooseState(version.consistency, location, peers)
     default: break
     }
   }
 
+  /// Sets ``defaultLength`` for a node's own store. Other sources have only one kind of state.
+  ///
+  /// - Parameter consistency: nil for the user's setting.
+  func chooseState(_ consistency: Consistency?, _ location: StoreLocation, _ peers: Fetching?) throws {
+    guard let node else { return }
+    switch try consistency ?? Settings().value(.consistency, parse: Consistency.init(named:)) ?? .current {
+    case .local: break
+    case .signed: defaultLength = .signed
+    case .fresh:
+      try catchUp(location, peers)
+      defaultLength = .signed
+    default:
+      guard try !read({ node.isCurrentByItself }) else { return }
+      let member = try StoreMember(node.store, directory: location.resolve().path)
+      let update = StoreUpdate(member, timeoutMilliseconds: try Self.timeoutMilliseconds(peers))
+      if try explaining(update.perform) { defaultLength = .signed }
+    }
+  }
+
+  private static func timeoutMilliseconds(_ peers: Fetching?) throws -> UInt64 {
+    UInt64(clamping: try Settings.timeoutMilliseconds(peers?.timeout))
+  }
+
   /// Makes a fresh read, so that the next state has all that was signed before.
-  func catchUp(_ location: StoreLocation, _ peers: Fetching) throws {
+  func catchUp(_ location: StoreLocation, _ peers: Fetching?) throws {
     switch source {
     case .registry(let node):
       let member = try StoreMember(node.store, directory: location.resolve().path)
       guard member.isRunning else {
         throw ToolError(.temporary, "a fresh read needs a running node, but the node of this store is not running")
       }
-      _ = try member.client(timeoutMilliseconds: peers.timeoutMilliseconds()).freshStatus()
+      _ = try member.client(timeoutMilliseconds: Self.timeoutMilliseconds(peers)).freshStatus()
     case .peers(let view): try view.catchUp()
     case .log, .copy, .proof:
       throw ToolError(
@@ -258,7 +284,7 @@ final class OpenView {
     try read {
       let state = try current()
       let newest = try specification(of: state, readsRecords: readsRecords)
-      let length = try state.length(argument, newest)
+      let length = try state.length(argument ?? defaultLength, newest)
       let isNewest = length == state.length || newest.definition == nil
       return Reading(state, at: length, try isNewest ? newest : specification(of: state, at: length))
     }
@@ -311,7 +337,7 @@ final class OpenView {
   /// The newest state, and the length that `--at` selects, for a view whose schema is unknown.
   func rawState(at argument: LengthArgument?) throws -> (state: ViewState, length: UInt64) {
     let state = try current()
-    return (state, try state.length(argument, nil))
+    return (state, try state.length(argument ?? defaultLength, nil))
   }
 
   /// False for a node that has not applied the first log entry of its base.

@@ -42,14 +42,15 @@ struct VersionOptions: ParsableArguments {
   @Option(
     name: .customLong("consistency"),
     help: ArgumentHelp(
-      "The state to read: local (default in a store), signed (default of watch) or fresh.", valueName: "kind"),
+      "The state to read: current (default), local, signed (default of watch) or fresh.", valueName: "kind"),
     completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
-  var at: LengthArgument? { consistency ?? .local == .local ? length : .signed }
+  var isSigned: Bool { consistency == .signed || consistency == .fresh }
+  var at: LengthArgument? { isSigned ? .signed : length }
 
   func validate() throws {
-    if length != nil, consistency ?? .local != .local {
+    if length != nil, isSigned {
       throw ValidationError(
         "--at cannot be combined with --consistency signed or fresh, because both choose the state to read")
     }

@@ -36,17 +36,31 @@ extension Components {
     return parameters.filter { seen.insert($0["name"]).inserted }
   }
 
+  private var consistency: JSON { named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) } }
+
   /// The text is empty for a parameter that this table lacks, which a test notices.
   private func meaning(of name: String, in resource: Resource) -> (schema: JSON, text: String) {
     let (text, flag, count) = (JSONSchema.text, JSONSchema.flag, JSONSchema.count)
     if case .list(let form) = resource, let found = meaning(of: name, inListOf: form) { return found }
     return switch name {
-    case "wait": (named("wait until") { JSONSchema.choice(["signed"]) }, "Answer when the write is final.")
+    case "wait":
+      (
+        named("wait until") { JSONSchema.choice(WriteWait.all.map(\.description)) },
+        "When to answer a write of records. 'auto' answers when the write is signed, or with 202 if no majority signs it; "
+          + "it is the default unless the node's settings name another. 'stored' answers once this node has stored "
+          + "the write. 'signed' waits for the signatures, and fails if they do not come."
+      )
+    case Resource.consistency where resource.isFeed:
+      (
+        consistency,
+        "Which changes to send. By default, changes are sent once they are signed; with 'local', as soon as this node has them."
+      )
     case Resource.consistency:
       (
-        named("read consistency") { JSONSchema.choice(Consistency.all.map(\.description)) },
-        "How current and final the data must be. A read can see all writes that this node has, only "
-          + "the signed writes, or every write that was signed before the read began."
+        consistency,
+        "Which state a read of records shows. 'current' is a fresh state, or else this node's own with the status 203; "
+          + "it is the default unless the node's settings name another. 'local' has all writes that this node has, "
+          + "'signed' only the signed ones, and 'fresh' every write that was signed before the read began."
       )
     case "limit":
       (
@@ -109,4 +123,8 @@ extension Components {
     default: nil
     }
   }
+}
+
+extension Resource {
+  fileprivate var isFeed: Bool { if case .changes = self { true } else { false } }
 }

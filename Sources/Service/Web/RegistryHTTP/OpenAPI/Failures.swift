@@ -23,7 +23,8 @@ enum Failures {
       return JSONSchema.object([("error", JSONSchema.text), ("code", code)], required: ["error", "code"])
     }
     let responses = statuses.map { status -> (String, JSON) in
-      let codes = FailureCode.allCases.filter { $0.httpStatus == status.rawValue }.map(\.rawValue)
+      var codes = FailureCode.allCases.filter { $0.httpStatus == status.rawValue }.map(\.rawValue)
+      if status == .notFound { codes.append(CurrentRead.notFoundCode) }
       let text =
         meaning(of: status) + (codes.isEmpty ? "" : " Its error codes include: \(codes.joined(separator: ", ")).")
       let headers: [Header] = status == .unavailable ? [.retryAfter] : status == .gatewayTimeout ? [.link] : []
@@ -39,7 +40,9 @@ enum Failures {
     case .badRequest: "The request is invalid."
     case .unauthorized: "The request needs a token, or its token is unknown or has expired."
     case .forbidden: "The token lacks the permission, or the request comes from a web page of another origin."
-    case .notFound: "The requested record, method or database state does not exist."
+    case .notFound:
+      "The requested record, method or database state does not exist. With the code \(CurrentRead.notFoundCode), "
+        + "only this node's own state says so, and no majority has confirmed that state."
     case .requestTimeout: "The request did not arrive in time."
     case .conflict: "The request conflicts with the current state of the database."
     case .gone: "The node no longer has the state or the history that the request needs."

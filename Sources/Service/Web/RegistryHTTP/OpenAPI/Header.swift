@@ -11,6 +11,7 @@ enum Header: String {
   case tag = "ETag"
   case link = "Link"
   case location = "Location"
+  case contentLocation = "Content-Location"
   case warning = "Warning"
   case preferenceApplied = "Preference-Applied"
   case replayed = "Idempotent-Replayed"
@@ -28,13 +29,14 @@ enum Header: String {
         + "text, even at another node, it is applied only once."
     case .prefer:
       "Set this header to '\(HTTPCallOptions.representation)' to get the stored "
-        + "records in the answer to a write. Requires 'wait=signed'."
+        + "records in the answer to a write. It has no effect with 'wait=stored', or if the answer is 202."
     case .lastEventID: "The id of the last event that the client has handled. It takes precedence over 'since'."
     case .tag:
       "For a record, identifies its content. For a list, identifies the "
         + "state of the database from which the list was read."
     case .link: "The address of the next page, or of the outcome of a write."
     case .location: "The path of the new record, or of the outcome of a write."
+    case .contentLocation: "The path that the new record has if the write takes effect."
     case .warning:
       "Warns that a range condition compares values as text, although the "
         + "value that you gave looks like a number or a date."

@@ -15,6 +15,7 @@ extension Operation {
     case .typed(let method): operation.describe(method, components)
     case .ofDefinition(let method): operation.describe(method, components)
     }
+    if call.subject == .readingRecords { operation.answerUnconfirmed() }
     guard call.need != .read else { return operation }
     operation.take(.idempotencyKey)
     if call.storesRecords {
@@ -24,9 +25,11 @@ extension Operation {
         headers: [.preferenceApplied, .replayed])
     }
     operation.answerWithTicket(components)
-    operation.answer(
-      .noContent, "The write is stored. With 'wait=signed', the write is signed and has taken effect.",
-      headers: [.replayed])
+    let text =
+      call.subject == .writingRecords
+      ? "The write is signed and has taken effect. With 'wait=stored', it is only stored."
+      : "The write is stored. With 'wait=signed', the write is signed and has taken effect."
+    operation.answer(.noContent, text, headers: [.replayed])
     return operation
   }
 
@@ -86,7 +89,7 @@ extension Operation {
       guard let type = program.replyType else { break }
       let reply = components.reply(program.operation, components.answers.schema(type))
       answer(
-        .ok, "The reply of the program that carries out this operation. Returned only with 'wait=signed'.", reply,
+        .ok, "The reply of the program that carries out this operation. Not returned with 'wait=stored'.", reply,
         headers: [.replayed])
     }
     bodies = [(Self.jsonType, request)]

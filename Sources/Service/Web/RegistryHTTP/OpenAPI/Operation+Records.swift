@@ -39,6 +39,7 @@ extension Operation {
       .ok, "A page of records, unless 'only.count', 'only.plan' or 'only.values' asks for another answer.",
       components.listAnswer(form.collection, isEntries: form.isEntries, or: [components.distinctValues]),
       headers: [.tag, .link, .warning])
+    operation.answerUnconfirmed()
     operation.answer(
       .notModified, "The database has not changed since the response whose ETag you sent in If-None-Match.",
       headers: [.tag])
@@ -53,7 +54,7 @@ extension Operation {
     operation.answer(
       .ok, "The record has replaced an existing record.", components.record(collection), headers: [.tag, .location])
     operation.answer(.created, "The new record.", components.record(collection), headers: [.tag, .location])
-    operation.answerWithTicket(components)
+    operation.answerWithTicket(components, headers: [.contentLocation])
     return operation
   }
 
@@ -87,6 +88,7 @@ extension Operation {
     default:
       operation.take(.ifNoneMatch)
       operation.answer(.ok, "The record.", record, headers: [.tag])
+      operation.answerUnconfirmed()
       operation.answer(.notModified, "The record has not changed.", headers: [.tag])
     }
     return operation
@@ -96,6 +98,7 @@ extension Operation {
     var operation = Operation("get \(form.collection.name) history", "List the changes of a record", form)
     operation.takeKey(of: form, components)
     operation.answer(.ok, "The changes, the newest first.", components.history(form.collection))
+    operation.answerUnconfirmed()
     return operation
   }
 
@@ -111,6 +114,7 @@ extension Operation {
         [("version", count), ("files", JSONSchema.array(file)), ("next", text)], required: ["version", "files"])
     }
     operation.answer(.ok, "A page of files.", page)
+    operation.answerUnconfirmed()
     return operation
   }
 
@@ -156,12 +160,20 @@ extension Operation {
     answer(.ok, "The write has taken effect.", outcome)
   }
 
-  mutating func answerWithTicket(_ components: Components) {
+  mutating func answerWithTicket(_ components: Components, headers: [Header] = []) {
     answer(
       .accepted,
-      "The write is stored, but may still be refused when its order becomes "
-        + "final. Use the ticket to ask for its outcome.",
+      "The write is stored, so do not send it again. But it is not signed yet, and may still be refused when its order "
+        + "becomes final. Use the ticket to ask for its outcome. In rare cases the body is {}, without a ticket.",
       components.ticket,
-      headers: [.location, .link, .expectedOutcome])
+      headers: [.location, .link, .expectedOutcome] + headers)
+  }
+
+  /// Adds the answer that a read of records gets in place of its 200 if the node has no majority.
+  mutating func answerUnconfirmed() {
+    guard let place = answers.firstIndex(where: { $0.status == .ok }) else { return }
+    let text =
+      "The same as 200, but from this node's own state, which no majority has confirmed. It may be out of date."
+    answers.insert((.nonAuthoritative, answers[place].response.with("description", .string(text))), at: place + 1)
   }
 }

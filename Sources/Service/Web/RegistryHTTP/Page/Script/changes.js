@@ -18,7 +18,7 @@ async function follow(onChange) {
         continue
       }
       stream = new AbortController()
-      // The page's lists show the node's own state, with the writes that are not signed yet.
+      // Without a majority, the page's lists show the node's own state, with the writes that are not signed yet.
       const path = '/changes?versions&consistency=local'
       const reply = await ask(path, stream.signal, last ? { 'Last-Event-ID': last } : {})
       if (await needsToken(reply) && !$('gate').hidden) {

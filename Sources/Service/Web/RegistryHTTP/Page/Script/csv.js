@@ -19,7 +19,7 @@ async function saveList(collection) {
   fill($('save'), 'Cancel')
   $('saved').classList.remove('bad')
   try {
-    const { file, count } = await readTable(collection, query, signal).catch((error) => {
+    const { file, count, isUnconfirmed } = await readTable(collection, query, signal).catch((error) => {
       if (error.code !== 'STATE_GONE') throw error
       // Writes on other nodes have reordered the newest changes. That cannot happen to signed ones.
       query.set('consistency', 'signed')
@@ -29,7 +29,8 @@ async function saveList(collection) {
     make('a', { href, download }).click()
     setTimeout(() => URL.revokeObjectURL(href), 60000)
     fill($('saved'), `Saved ${counted(count, 'row')} as ${download}`,
-      query.has('consistency') ? ', without the changes that are not signed yet.' : '.')
+      query.has('consistency') ? ', without the changes that are not signed yet.' : '.',
+      isUnconfirmed && ' No majority has confirmed the list, so it may be out of date.')
   } catch (error) {
     $('saved').classList.toggle('bad', !signal.aborted)
     fill($('saved'), 'Nothing was saved', signal.aborted ? '.' : ': ' + explain(error))
@@ -47,10 +48,12 @@ async function saveList(collection) {
 async function readTable({ kind, path, fields }, query, signal) {
   const titles = kind ? hubTitles : fields.map(({ name }) => name)
   let [file, count] = [new Blob([titles.map(csvText).join() + '\n']), 0]
+  let isUnconfirmed = false
   for (let next = '?' + query; next;) {
     fill($('saved'), `Reading… ${counted(count, 'row')} so far`)
     const reply = await ask(path + next, signal)
     const body = await bodyOf(reply)
+    if (reply.status === 203) isUnconfirmed = true
     // The hub warns when it has left out what it cannot read.
     const warning = reply.headers.get('X-HF-Warning')
     if (warning) throw new Refusal(503, { error: warning.replace(/^[^;]*; /, '') })
@@ -65,7 +68,7 @@ async function readTable({ kind, path, fields }, query, signal) {
       throw new Refusal(413, { error: `the list is larger than ${size(csvByteCount)}; export it with rpc-call --csv` })
     }
   }
-  return { file, count }
+  return { file, count, isUnconfirmed }
 }
 
 const hubTitles = ['name', 'task', 'library', 'licence', 'size', 'files', 'created', 'changed']

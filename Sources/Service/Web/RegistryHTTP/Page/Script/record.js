@@ -34,6 +34,9 @@ async function showRecord(collection, name, isNew) {
  * @param {unknown} error
  */
 function absence(collection, error) {
+  if (error instanceof Refusal && error.code === 'NOT_FOUND_UNCONFIRMED') {
+    return note('This node knows no such ' + collection.noun + ', but it may lack recent changes.')
+  }
   const isGone = error instanceof Refusal && error.code === 'NO_SUCH_RECORD'
   return note(isGone ? 'There is no such ' + collection.noun + ' now.' : explain(error))
 }

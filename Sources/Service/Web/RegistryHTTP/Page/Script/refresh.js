@@ -6,6 +6,8 @@ let loading = null
 let [isRefreshDue, isRefreshing, isPolling] = [false, false, false]
 /** Whether records have changed since the list, and the values of its filters, were loaded. */
 let [isListOld, areValuesOld] = [false, false]
+/** Whether the view shows something that no majority has confirmed. */
+let isViewUnconfirmed = false
 
 /** @param {number} milliseconds */
 const pause = (milliseconds) => new Promise((done) => setTimeout(done, milliseconds))
@@ -19,7 +21,14 @@ const isLoading = () => loading !== null && Date.now() < loading.since + 60000
  */
 async function load(...parts) {
   const own = loading = { since: Date.now() }
-  await Promise.all(parts).finally(() => { if (loading === own) loading = null })
+  const countBefore = unconfirmedCount
+  await Promise.all(parts).finally(() => {
+    if (loading !== own) return
+    loading = null
+    if (isViewUnconfirmed === (unconfirmedCount > countBefore)) return
+    isViewUnconfirmed = !isViewUnconfirmed
+    showStatus()
+  })
 }
 
 /** @param {{ value?: Row }} [change] None if anything may have changed. */
@@ -63,8 +72,8 @@ async function poll() {
   describe().then((isNew) => isNew && show(), () => {})
   const isOld = showsNodes() || showsTrash() || showsConflicts() ||
     !$('model').hidden && (modelStatus !== statusOfModels() || !tabState)
-  // A limited token gets no events at all.
-  if (wasLost || isRefreshDue || isLimited) noteChange()
+  // A limited token gets no events at all, and no event tells that a majority is back.
+  if (wasLost || isRefreshDue || isLimited || isViewUnconfirmed) noteChange()
   else if (isOld && current && !isRefreshing && !isLoading()) reload()
   if (!current || !areValuesOld || $('records').hidden) return
   offerValues(current)

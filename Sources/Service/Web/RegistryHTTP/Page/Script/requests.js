@@ -15,6 +15,9 @@ let isLimited = false
 /** The token of which `isLimited` is known. */
 let checkedToken = ''
 
+/** How many answers have shown the node's own state, because no majority has confirmed it. */
+let unconfirmedCount = 0
+
 /** An answer that says no. */
 class Refusal extends Error {
   /**
@@ -43,6 +46,11 @@ const explain = (error) => error instanceof Refusal ? error.message : 'The serve
 const needsToken = async (reply) => reply.status === 401 ||
   reply.status === 403 && (await reply.clone().json().catch(() => ({}))).code === 'FOREIGN_HOST'
 
+/** @param {Response} reply */
+const lacksConfirmation = async (reply) => reply.status === 203 ||
+  (reply.headers.get('X-HF-Warning') || '').startsWith('no majority ') ||
+  reply.status === 404 && (await reply.clone().json().catch(() => ({}))).code === 'NOT_FOUND_UNCONFIRMED'
+
 /**
  * @param {string} path
  * @param {AbortSignal} [signal]
@@ -53,6 +61,10 @@ async function ask(path, signal, fields = {}, body) {
   const sent = token
   const headers = token ? { Authorization: 'Bearer ' + token, ...fields } : fields
   const reply = await fetch(root + path, { headers, signal, body, method: body ? 'POST' : 'GET' })
+  if (await lacksConfirmation(reply)) {
+    unconfirmedCount++
+    isListOld = true
+  }
   const isRefused = await needsToken(reply)
   const { error } = isRefused ? await reply.clone().json().catch(() => ({})) : { error: '' }
   if (isRefused && sent === token) {

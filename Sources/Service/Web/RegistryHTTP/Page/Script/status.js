@@ -117,6 +117,7 @@ function showStatus() {
   const state = isNodeLost ? null : nodeState
   const alarms = state ? troubles(state) : []
   if (isNodeLost) alarms.push('This node does not answer. What you see may be out of date.')
+  else if (isViewUnconfirmed) alarms.push('No majority has confirmed what you see, so it may be out of date.')
   fill($('alarm'), alarms.join(' '))
   $('alarm').hidden = !alarms.length
   const parts = []
