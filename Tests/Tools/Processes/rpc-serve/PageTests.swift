@@ -95,6 +95,22 @@ import Testing
     try server.stop()
   }
 
+  @Test func unconfirmedListIsMarkedUntilAMajorityConfirmsIt() throws {
+    let server = try Server(Store.withRegistry("--public"), ["--http", "127.0.0.1:0"])
+    let script = """
+      await until(() => listing.query !== null && !loading)
+      const send = fetch
+      const isMarked = () => /No majority has confirmed/.test($('alarm').textContent)
+      fetch = (url, how) =>
+        send(url, how).then((reply) => url.includes('/entries?') ? new Response(reply.body, { status: 203 }) : reply)
+      noteChange(); await until(isMarked)
+      fetch = send; await until(() => !isMarked())
+      return 'cleared'
+      """
+    #expect(try Browser.run(script, at: "http://\(server.web())/#collection=entry") == "cleared")
+    try server.stop()
+  }
+
   @Test func changesDoNotInterruptALoad() throws {
     let server = try Server(Store.withRegistry("--public"), ["--http", "127.0.0.1:0"])
     let script = """
