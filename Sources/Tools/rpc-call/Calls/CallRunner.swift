@@ -58,6 +58,8 @@ final class CallRunner {
   var failoverReason: RPCError?
   /// Until when ``awaitsRestart()`` holds.
   var restartDeadline: UInt64?
+  /// For each call, how many of its attempts on this connection carried options that have since been dropped.
+  private var outdatedCounts: [Int: Int] = [:]
   /// ``OnceKey/isAtStake`` before the present connection.
   private var wasAtStake = false
 
@@ -149,7 +151,7 @@ final class CallRunner {
 
   func closeLink() {
     link.close()
-    failoverReason = nil
+    (failoverReason, outdatedCounts) = (nil, [:])
     stored.connectionEnded()
     pending.connectionEnded()
   }
@@ -296,14 +298,24 @@ final class CallRunner {
 
   /// Whether the end of a call is a reply that counts. Handles it if not.
   private func isReply(_ number: Int, _ connection: Int, _ result: Result<[UInt8], RPCError>) throws -> Bool {
+    if connection == link.number, let count = outdatedCounts[number] {
+      outdatedCounts[number] = count > 1 ? count - 1 : nil
+      return false
+    }
     if case .failure(let error) = result {
       // The end of the connection is a separate event.
       if error.isLostConnection { return false }
-      if options.fallBack(after: error, on: link.number) {
-        closeLink()
+      if connection == link.number, options.fallBack(after: error) {
+        // The server refuses all calls with these options, at once and in order. After any other error, it may answer late.
+        if error.code == .unknownMethod {
+          for other in window.inDoubt where other != number { outdatedCounts[other, default: 0] += 1 }
+        } else {
+          closeLink()
+        }
         window.rewind()
+        return false
       }
-      if options.isOutdated(connection) { return false }
+      if connection != link.number, options.concernsOptions(error) { return false }
       if options.marksReplies, kind.effect != .reads, result.failureCode == .notSigned { return window.isOpen(number) }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
@@ -314,7 +326,7 @@ final class CallRunner {
       if window.isOpen(number), retries(number, after: error, on: connection) { return false }
     }
     // A late reply: the call has its answer, or is on its way again.
-    let needsConnection = options.asksForSignatures || options.marksReplies || options.isOutdated(connection)
+    let needsConnection = options.asksForSignatures || options.marksReplies
     if needsConnection, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
   }

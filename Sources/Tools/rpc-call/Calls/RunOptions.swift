@@ -23,8 +23,6 @@ struct RunOptions {
   /// How often each request has come so far, by the hash of its meaning.
   private var counts: [Fixed32: UInt64] = [:]
   private var hasUnrepeatable = false
-  /// The last connection whose calls carried options that have since been dropped.
-  private var outdatedConnection: Int?
 
   /// The options of a call that only prepares the user's calls.
   init(question kind: CallKind) {
@@ -79,8 +77,8 @@ struct RunOptions {
   /// Drops an option that a server does not know. That server has not run the call.
   ///
   /// - Returns: whether the calls must be made again.
-  mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
-    guard negotiation.concernsOptions(error), !isOutdated(connection) else { return false }
+  mutating func fallBack(after error: RPCError) -> Bool {
+    guard concernsOptions(error) else { return false }
     if load != nil, LoadName(leftIn: error.message) != nil {
       load.take()?.noteUnknownName()
     } else {
@@ -90,10 +88,8 @@ struct RunOptions {
       }
       if wasSettled { asksForSignatures = true }
     }
-    outdatedConnection = connection
     return true
   }
 
-  /// Whether the calls of a connection carried options that have since been dropped.
-  func isOutdated(_ connection: Int) -> Bool { outdatedConnection.map { connection <= $0 } == true }
+  func concernsOptions(_ error: RPCError) -> Bool { negotiation.concernsOptions(error) }
 }

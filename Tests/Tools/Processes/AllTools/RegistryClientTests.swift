@@ -46,12 +46,8 @@ import Transport
     registry.close()
 
     let stranger = try await RegistryClient.connect(to: address)
-    do throws(RPCError) {
-      try await stranger.put(.named("no"))
-      Issue.record("a stranger wrote")
-    } catch {
-      #expect(error.cause?.code == "NOT_AUTHORIZED")
-    }
+    let refusal = await #expect(throws: RPCError.self) { try await stranger.put(.named("no")) }
+    #expect(refusal?.cause?.code == "NOT_AUTHORIZED")
     stranger.close()
     try server.stop()
   }

@@ -486,7 +486,7 @@ public final class NodeDriver {
     if let peers {
       if let asked = calls?.question, asked > question { ask(asked, at: now) }
       (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
-      mine.lacksMajority = peers.lacksMajority(at: now)
+      mine.lacksMajority = lacksMajority(at: now)
       mine.peerState = peers.peerState(
         withOwnLog: node.isInNewPlace || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
@@ -561,8 +561,10 @@ public final class NodeDriver {
     peers?.prospect(at: now) ?? notes?.read(.peers)?.prospect ?? .good
   }
 
+  /// A node that has just started has no peers yet, but does not know that they are out of reach.
   func lacksMajority(at now: UInt64) -> Bool {
-    peers?.lacksMajority(at: now) ?? notes?.read(.peers)?.lacksMajority ?? false
+    guard now >= startTime + Patience.confirmation else { return false }
+    return peers?.lacksMajority(at: now) ?? notes?.read(.peers)?.lacksMajority ?? false
   }
 
   var isShutOut: Bool { peers == nil ? notes?.read(.peers)?.isShutOut == true : cards.isShutOut }

@@ -23,7 +23,6 @@ final class QuorumRead {
   private var freshness = Freshness()
   private var asked: UInt64
   private var own: Freshness.Answer?
-  private let startTime: UInt64
   /// The newest questions that no majority has answered yet.
   private var open: [(question: UInt64, time: UInt64)] = []
   /// How long a majority took to answer the last questions.
@@ -31,16 +30,15 @@ final class QuorumRead {
 
   /// Question numbers begin at the clock's time: the stage for peers may still hold answers to an earlier stage for calls.
   init(_ driver: NodeDriver, now: @escaping () -> UInt64) {
-    (self.driver, self.now, asked, startTime) = (driver, now, now() << 10, now())
+    (self.driver, self.now, asked) = (driver, now, now() << 10)
   }
 
   private var node: RegistryNode { driver.node }
 
   var prospect: Prospect { driver.prospect(at: now()) }
 
-  /// Whether so many indexers are known to be out of reach that the others are no majority. A node that has just started
-  /// does not know that yet, although it has no peers.
-  var isLost: Bool { now() >= startTime + Patience.confirmation && driver.lacksMajority(at: now()) }
+  /// Whether so many indexers are known to be out of reach that the others are no majority.
+  var isLost: Bool { driver.lacksMajority(at: now()) }
 
   var hasOpenQuestion: Bool { !open.isEmpty }
 

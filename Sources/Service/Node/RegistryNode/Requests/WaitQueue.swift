@@ -284,7 +284,9 @@ final class WaitQueue {
   /// The same for a call with the consistency `current`, which never fails for lack of a majority.
   private func isConfirmedOrLate(_ entry: Entry) -> Bool {
     guard let state = entry.request.call.state, !quorum.hasConfirmed(state) else { return true }
-    state.hasGivenUpOnQuorum = snapshot.lacksMajority || now() >= entry.since + quorum.patience
+    // The rows of a batch have waited together behind the first one.
+    let start = entry.request.call.keepsOrder ? entry.request.start : entry.since
+    state.hasGivenUpOnQuorum = snapshot.lacksMajority || now() >= start + quorum.patience
     return state.hasGivenUpOnQuorum
   }
 
