@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import unittest
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 from tempfile import mkdtemp
@@ -24,8 +25,13 @@ def entry(kind: str, id: int, start: float, end: float, outcome: Outcome = "done
     return Entry(id, kind, node or f"n{id}", "key", start, end, outcome, {"sure": True, **data})
 
 
-def read(start: float, end: float, value: str | None, consistency: str = "fresh") -> Entry:
-    return entry("read", 99, start, end, value=value, consistency=consistency)
+def read(start: float, end: float, value: str | None, consistency: str = "current", outcome: Outcome = "done",
+         node: str = "") -> Entry:
+    return entry("read", 99, start, end, outcome, node, value=value, consistency=consistency)
+
+
+def at_any_node(made: Entry) -> Entry:
+    return replace(made, node="")
 
 
 def order(*values: str | None) -> Entry:
@@ -50,7 +56,7 @@ class Records(Case):
         self.fails("linearizable", FIRST, entry("put", 2, 2, 3, "unknown"), order("2:0", "1:0"))
 
     def test_a_write_without_a_signature_may_come_late(self) -> None:
-        self.passes(entry("put", 1, 0, 1, "stored"), SECOND, read(4, 5, "2:0"), order("2:0", "1:0"))
+        self.passes(entry("put", 1, 0, 1, "accepted"), SECOND, read(4, 5, "2:0"), order("2:0", "1:0"))
         self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0", "1:0"))
         self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0"))
 
@@ -58,22 +64,37 @@ class Records(Case):
         def listed(**lost: list[str]) -> Entry:
             return entry("conflicts", 101, 100, 100, lost={"refused": [], "replaced": [], **lost})
 
-        refused = [FIRST, entry("put", 2, 0, 1, "stored", expect=None), order("1:0")]
+        refused = [FIRST, entry("put", 2, 0, 1, "accepted", expect=None), order("1:0")]
         self.passes(*refused, listed(refused=["2:0"]))
         self.fails("conflicts", *refused, listed())
         self.fails("conflicts", *refused, listed(refused=["1:0", "2:0"]))
-        replaced = [entry("episode", 3, -1, 4, minority=["n1"]), entry("put", 1, 0, 1, "stored"), SECOND, order("2:0", "1:0")]
+        replaced = [entry("episode", 3, -1, 4, minority=["n1"]), entry("put", 1, 0, 1, "accepted"), SECOND, order("2:0", "1:0")]
         self.passes(*replaced, listed(replaced=["2:0"]))
         self.fails("conflicts", *replaced, listed())
 
-    def test_only_a_fresh_read_must_be_current(self) -> None:
+    def test_only_a_confirmed_read_must_be_current(self) -> None:
+        self.fails("linearizable", FIRST, SECOND, read(4, 5, "1:0", "fresh"), order("1:0", "2:0"))
         self.fails("linearizable", FIRST, SECOND, read(4, 5, "1:0"), order("1:0", "2:0"))
         self.fails("linearizable", FIRST, read(4, 5, None), order("1:0"))
         self.passes(FIRST, SECOND, read(2.5, 5, "1:0"), read(4, 5, "1:0", "signed"), read(4, 5, None, "local"),
                     order("1:0", "2:0"))
 
-    def test_a_fresh_read_shows_what_an_earlier_one_did(self) -> None:
+    def test_a_confirmed_read_shows_what_an_earlier_one_did(self) -> None:
         self.fails("linearizable", FIRST, entry("put", 2, 2, 9), read(3, 4, "2:0"), read(5, 6, "1:0"), order("1:0", "2:0"))
+
+    def test_an_unconfirmed_read_shows_anything_that_was_written(self) -> None:
+        loser = entry("put", 3, 0, 3, "accepted", expect=None)
+        for value in ("1:0", "3:0", None):
+            self.passes(FIRST, SECOND, loser, read(4, 5, value, outcome="unconfirmed"), order("1:0", "2:0"))
+        self.passes(FIRST, entry("put", 2, 2, 9), read(3, 4, "2:0", outcome="unconfirmed"), read(5, 6, "1:0"),
+                    order("1:0", "2:0"))
+        self.fails("reads", FIRST, read(4, 5, "7:0", outcome="unconfirmed"), order("1:0"))
+
+    def test_a_confirmed_read_shows_what_its_node_has_accepted(self) -> None:
+        history = FIRST, entry("put", 2, 2, 3, "accepted", "a"), order("1:0", "2:0")
+        self.passes(*history, read(4, 5, "2:0", node="a"), read(2.5, 3.5, "1:0", node="a"))
+        self.passes(*history, read(4, 5, "1:0", node="b"), read(4, 5, "1:0", "fresh", node="a"))
+        self.fails("reads", *history, read(4, 5, "1:0", node="a"))
 
     def test_a_value_that_never_held_is_only_for_local_reads(self) -> None:
         loser = entry("put", 2, 0, 3, "refused", expect=None)
@@ -82,7 +103,7 @@ class Records(Case):
         self.fails("reads", FIRST, read(1, 2, "7:0", "local"), order("1:0"))
 
     def test_a_signed_read_does_not_show_what_was_ordered_later(self) -> None:
-        self.fails("reads", entry("put", 1, 0, 1, "stored"), read(1, 1.5, "1:0", "signed"), SECOND, order("2:0", "1:0"))
+        self.fails("reads", entry("put", 1, 0, 1, "accepted"), read(1, 1.5, "1:0", "signed"), SECOND, order("2:0", "1:0"))
 
     def test_one_of_two_conditions_holds(self) -> None:
         winner = entry("put", 2, 2, 3, expect="1:0")
@@ -125,7 +146,7 @@ class Records(Case):
         self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, expect="7:0"), order("1:0", "2:0"))
         self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, "refused", expect="7:0"), order("1:0", "2:0"))
         self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, "refused"), order("1:0"))
-        self.fails("nothing-lost", FIRST, entry("patch", 2, 2, 3, "stored"), order("1:0"))
+        self.fails("nothing-lost", FIRST, entry("patch", 2, 2, 3, "accepted"), order("1:0"))
 
     def test_only_a_new_index_repeats_a_value(self) -> None:
         change = Entry(3, "command", "a", "schema set schema.json", 0, 1)
@@ -143,20 +164,35 @@ class Records(Case):
 
     def test_an_acknowledged_write_is_not_lost(self) -> None:
         self.fails("nothing-lost", FIRST, SECOND, order("2:0"))
-        self.fails("nothing-lost", entry("put", 1, 0, 1, "stored"), order())
-        self.fails("nothing-lost", entry("put", 1, 0, 1, "stored", expect=None), order())
-        self.passes(entry("put", 1, 0, 1, "stored", expect=None), SECOND, order("2:0"))
+        self.fails("nothing-lost", entry("put", 1, 0, 1, "accepted"), order())
+        self.fails("nothing-lost", entry("put", 1, 0, 1, "accepted", expect=None), order())
+        self.passes(entry("put", 1, 0, 1, "accepted", expect=None), SECOND, order("2:0"))
 
     def test_the_writes_of_one_node_keep_their_order(self) -> None:
-        both = entry("put", 1, 0, 1, "stored", "a"), entry("put", 2, 2, 3, "stored", "a")
+        both = entry("put", 1, 0, 1, "accepted", "a"), entry("put", 2, 2, 3, "accepted", "a")
         self.passes(*both, order("1:0", "2:0"))
         self.fails("nothing-lost", *both, order("2:0", "1:0"))
-        self.fails("nothing-lost", both[0], entry("delete", 2, 2, 3, "stored", "a"), order("1:0"))
+        self.fails("nothing-lost", both[0], entry("delete", 2, 2, 3, "accepted", "a"), order("1:0"))
 
     def test_a_lost_disk_takes_only_what_was_not_signed(self) -> None:
-        stored, loss = entry("put", 1, 0, 1, "stored", "a"), entry("loss", 3, 4, 4, node="a")
+        stored, loss = entry("put", 1, 0, 1, "accepted", "a"), entry("loss", 3, 4, 4, node="a")
         self.passes(stored, loss, order())
         self.fails("nothing-lost", stored, entry("put", 2, 2, 3, node="a"), loss, order("2:0"))
+
+    def test_no_success_goes_with_a_disk(self) -> None:
+        success, loss = entry("put", 1, 0, 1, node="a"), entry("loss", 3, 4, 4, node="a")
+        self.passes(success, entry("put", 2, 2, 3, "accepted", "a"), loss, order("1:0"))
+        self.fails("nothing-lost", success, loss, order())
+        self.fails("nothing-lost", at_any_node(success), loss, order())
+
+    def test_any_of_several_servers_may_have_accepted_a_write(self) -> None:
+        first, second = (at_any_node(entry("put", id, 2 * id, 2 * id + 1, "accepted")) for id in (1, 2))
+        self.passes(first, second, order("2:0", "1:0"))
+        self.passes(first, entry("loss", 3, 9, 9), order())
+        self.fails("nothing-lost", first, entry("loss", 3, 0, 0), order())
+
+    def test_an_accepted_write_is_not_sent_again(self) -> None:
+        self.fails("linearizable", entry("put", 1, 0, 1, "accepted"), SECOND, order("1:0", "2:0", "1:0"))
 
     def test_a_correct_database_raises_no_alarm(self) -> None:
         """Operations take effect one after the other, and their callers see intervals around that moment."""
@@ -169,7 +205,7 @@ class Records(Case):
                 if kind == "put" and random.random() < 0.5:
                     made.data["expect"] = random.choice(values[-2:])
                 if kind == "read":
-                    made.data.update(value=now, consistency="fresh")
+                    made.data.update(value=now, consistency="current")
                 elif made.data.get("expect", now) != now:
                     made.outcome = "refused"
                 elif kind == "delete":
@@ -177,7 +213,7 @@ class Records(Case):
                 else:
                     values.append(f"{id}:{int((now or '0:0').split(':')[1]) + 1 if kind == 'increment' else 0}")
                 if kind != "read" and random.random() < 0.4:
-                    made.outcome, made.end = random.choice(["stored", "unknown"]), made.start + 0.1
+                    made.outcome, made.end = random.choice(["accepted", "unknown"]), made.start + 0.1
                 entries.append(made)
             with self.subTest(seed=seed):
                 self.passes(*entries, order(*values[1:]))
@@ -187,7 +223,9 @@ class Others(Case):
     def test_a_minority_gives_no_final_answer(self) -> None:
         cut = entry("episode", 5, 1.5, 9, minority=["n1", "n2", "n99"])
         self.passes(cut, FIRST, read(2, 3, "1:0", "signed"), read(2, 10, "1:0"))
+        self.passes(cut, entry("put", 2, 2, 3, "accepted"), read(2, 3, None, outcome="unconfirmed"))
         self.fails("minority", cut, SECOND)
+        self.fails("minority", cut, entry("put", 2, 2, 3, "refused", expect=None))
         self.fails("minority", cut, read(2, 3, None))
 
     def test_a_download_has_the_bytes_of_its_id(self) -> None:
@@ -231,6 +269,7 @@ class Others(Case):
         self.passes(*history("unknown", "done", "b"))
         for name in ("key", "a", "b"):
             self.passes(*history("unknown", "unknown", name))
+            self.passes(*history("accepted", "accepted", name))
         for names in ("", "key", "b", "key a"):
             self.fails("renames", *history("done", "unknown", *names.split()))
         self.fails("renames", *history("unknown", "unknown", "a", "b"))

@@ -71,9 +71,9 @@ def callers(cluster: Cluster, name: str, web: str) -> None:
     address = cluster.nodes[0].address
     call, reader = partial(tool, "rpc-call", "--server", address), ["--base", cluster.base, "--peer", address]
     in_turns("far-proof", lambda: tool("hdb-view", "get", *reader, name),
-             lambda: call("get-entry", json.dumps({"name": name})))
+             lambda: call("--consistency", "local", "get-entry", json.dumps({"name": name})))
     in_turns("far-list", lambda: tool("hdb-view", "find", *reader, "--type", "text", "-n", "100"),
-             lambda: call("list-entries", '{"type":"text","limit":100}'))
+             lambda: call("--consistency", "local", "list-entries", '{"type":"text","limit":100}'))
     in_turns("far-get",
              lambda: tool("hc-drive", "get", *reader, "--store", fresh("store"), "model:far/small", "-o", fresh("out")),
              lambda: curl("--output-dir", fresh("out"), "--remote-name-all", *[f"{web}/{file}" for file in SMALL]))

@@ -21,7 +21,7 @@ def key(kind: str, store: str) -> str:
 
 def put(store: str, *numbers: int) -> None:
     text = "".join(f'{{"id":{number},"text":"written at {store}"}}\n' for number in numbers)
-    tool("rpc-call", "--store", store, "--batch", "put-note", text=text)
+    tool("rpc-call", "--store", store, "--wait", "stored", "--batch", "put-note", text=text)
 
 
 def merge(count: int) -> tuple[float, float]:

@@ -45,6 +45,11 @@ class Caller:
     def collection(self) -> str:
         return self.cluster.scenario.collection
 
+    @property
+    def asks_old_node(self) -> bool:
+        """Whether the node runs the last release, whose HTTP neither waits nor confirms by default."""
+        return self.node.tools is not self.cluster.tools
+
     def record(self, kind: str, key: str, **data: Any) -> AbstractContextManager[Entry]:
         return self.cluster.history.record(kind, self.node.name, key, **{"sure": True, **data})
 

@@ -30,7 +30,9 @@ class Changes:
         cluster = self.cluster
         for node in cluster.nodes:
             def view(*arguments: str) -> list[Any] | None:
-                result = cluster.processes.run(node.tools, "hdb-view", *arguments, "--json", "--store", node.store, limit=60)
+                # Also at a node that is down or cut off. The last release ignores the setting, and would refuse the option.
+                result = cluster.processes.run(node.tools, "hdb-view", *arguments, "--json", "--store", node.store, limit=60,
+                                               HYPERTOOLS_CONSISTENCY="local")
                 return result.lines() if result.status == 0 and not result.errors else None
 
             end = (view("info") or [{}])[0].get("signedLength", 0)

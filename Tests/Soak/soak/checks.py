@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from itertools import groupby
 
 from .history import Entry
-from .order import WRITES, Order, writer
+from .order import WRITES, Order, is_current, writer
 
 Entries = list[Entry]
 
@@ -41,30 +41,33 @@ def orders(entries: Entries) -> Iterator[Order]:
 
 
 def linearizable(entries: Entries) -> Iterator[str]:
-    """Signed writes and fresh reads are linearizable, record by record, and no write counts twice."""
+    """Writes and confirmed reads are linearizable, record by record, and none counts twice. Accepted ones have no end."""
     for order in orders(entries):
         yield from order.wrong_changes()
         yield from order.not_linearizable()
 
 
 def reads(entries: Entries) -> Iterator[str]:
-    """A signed read shows only what was signed, and no read shows what nobody wrote."""
+    """A signed read shows only what was signed, a current one its node's writes, and no read what nobody wrote."""
     for order in orders(entries):
         yield from order.wrong_reads()
+        yield from order.overlooked()
 
 
 def on_lost_disks(entries: Entries) -> set[int]:
-    """The writes that may have gone with a disk, since they were not signed."""
+    """The writes that may have gone with a disk, since they were only accepted. A success is never among them."""
     excused: set[int] = set()
     for loss in of(entries, "loss"):
         writes = [entry for entry in of(entries, *WRITES) if entry.node == loss.node]
         signed = max((entry.start for entry in writes if entry.outcome == "done"), default=0)
-        excused |= {entry.id for entry in writes if entry.outcome == "stored" and entry.end >= signed}
+        excused |= {entry.id for entry in writes if entry.outcome == "accepted" and entry.end >= signed}
+        excused |= {entry.id for entry in of(entries, *WRITES)
+                    if entry.outcome == "accepted" and not entry.node and entry.start < loss.end}
     return excused
 
 
 def nothing_lost(entries: Entries) -> Iterator[str]:
-    """Acknowledged writes take effect, in the order of their node. A lost disk takes only what was not signed."""
+    """Successful and accepted writes take effect, in the order of their node. A lost disk takes only accepted ones."""
     excused = on_lost_disks(entries)
     for order in orders(entries):
         yield from order.lost(excused)
@@ -80,7 +83,9 @@ def conflicts(entries: Entries) -> Iterator[str]:
         for order in orders(entries):
             for write in of(order.entries, "put", "patch"):
                 if write.id not in order.places:
-                    if write.outcome in ("done", "stored") and write.id not in refused and write.id not in excused:
+                    # Under an id, a node may have stored only the refusal of a condition.
+                    is_stored = write.outcome == "accepted" and (write.node or "expect" not in write.data)
+                    if (write.outcome == "done" or is_stored) and write.id not in refused and write.id not in excused:
                         yield f"took no effect, and is not listed: {write}"
                     continue
                 if write.id in refused and write.node:
@@ -89,7 +94,7 @@ def conflicts(entries: Entries) -> Iterator[str]:
                 loser = order.writes.get(writer(before)) if before else None
                 if loser and loser.outcome == "done" and loser.id not in replaced and "expect" not in write.data and any(
                         write.node in episode.data["minority"] and episode.start < loser.start and write.end < episode.end
-                        and loser.end < episode.end for episode in episodes) and write.outcome == "stored":
+                        and loser.end < episode.end for episode in episodes) and write.outcome == "accepted":
                     yield f"was replaced unseen, and is not listed: {loser}\n    by {write}"
 
 
@@ -110,9 +115,9 @@ def patches(entries: Entries) -> Iterator[str]:
 
 
 def minority(entries: Entries) -> Iterator[str]:
-    """Without a majority, no write is signed and no read is fresh."""
-    final = [entry for entry in entries if entry.outcome == "done"
-             and (entry.kind in WRITES or entry.data.get("consistency") == "fresh")]
+    """Without a majority, no write succeeds or is finally refused, and no read is confirmed."""
+    final = [entry for entry in entries if is_current(entry)
+             or entry.kind in WRITES and (entry.outcome == "done" or entry.outcome == "refused" and entry.data["sure"])]
     for episode in of(entries, "episode"):
         for entry in final:
             if entry.node in episode.data["minority"] and episode.start < entry.start and entry.end < episode.end:
@@ -168,7 +173,8 @@ def renames(entries: Entries) -> Iterator[str]:
     """In the end each node has a renamed model under exactly one name, which fits the answers."""
     found = [entry for entry in of(entries, "download") if entry.data.get("settled") and entry.outcome != "unknown"]
     for old, attempts in by_key(of(entries, "rename")).items():
-        done, unknown = ([entry.data["to"] for entry in attempts if entry.outcome == outcome] for outcome in ("done", "unknown"))
+        done, unknown = ([entry.data["to"] for entry in attempts if entry.outcome in outcomes]
+                         for outcomes in (["done"], ["unknown", "accepted"]))
         # Only another rename is a reason to refuse one, and two cannot both hold.
         possible = [done] if done else [[name] for name in unknown + [old] * bool(unknown)]
         sought = [entry for entry in found if entry.data["version"] == attempts[0].data["version"]]

@@ -1,5 +1,6 @@
 """What happens to a cluster. An event is a generator: it does its harm, yields, and then mends it."""
 
+import dataclasses
 import json
 import signal
 from collections.abc import Callable, Iterator
@@ -116,6 +117,21 @@ def upgradable(episode: Episode) -> list[Node]:
     return [node for node in episode.victims() if node in episode.cluster.old_nodes()]
 
 
+def lose_disk(episode: Episode, node: Node) -> None:
+    """The node answers a write, is cut off at once, and answers another. Then nobody sees it or its store again."""
+    cluster, links, by_http = episode.cluster, episode.cluster.links, episode.random.random() < 0.5
+    caller, before = dataclasses.replace(episode.caller(node), timeout=5), (links.cut, links.resets)
+    records.put(caller, "last-linked", by_http)
+    links.resets = True
+    links.cut = links.cut | {Link((node.name, other.name)) for other in cluster.nodes if other is not node}
+    records.put(caller, "last-alone", by_http)
+    node.stop()
+    cluster.history.note("loss", node.name)
+    # The files stay for whoever looks into a failure.
+    Path(node.store).rename(f"{node.disk}/lost")
+    links.cut, links.resets = before
+
+
 def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
     """A node is lost with its disk, and a new one takes its place."""
     cluster = episode.cluster
@@ -123,8 +139,7 @@ def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
     if from_backup:
         Path("node.backup").unlink(missing_ok=True)
         cluster.admin(lost, "backup", "node.backup")
-    lost.stop()
-    cluster.history.note("loss", lost.name)
+    lose_disk(episode, lost)
     yield
     others = [node for node in cluster.nodes if node is not lost]
     new = cluster.make(cluster.tools, staged=len(lost.parts) > 1)
@@ -161,7 +176,7 @@ def drop_table(episode: Episode) -> Iterator[None]:
     cluster, node, mark = episode.cluster, episode.random.choice(episode.sound()), f"{episode.random.getrandbits(32):x}"
 
     def put(at: Node, name: str, timeout: float) -> bool:
-        return cluster.http(at, "PUT", f"/{SPARE}/{name}-{mark}-{at.name}", timeout, {"size": 1}).status in (200, 201)
+        return cluster.http(at, "PUT", f"/{SPARE}/{name}-{mark}-{at.name}", timeout, {"size": 1}).status in (200, 201, 202)
 
     def is_new(at: Node) -> bool:
         scan = cluster.processes.run(at.tools, "hdb-view", "scan", SPARE, "--json", "--store", at.store, limit=60)
@@ -177,7 +192,8 @@ def drop_table(episode: Episode) -> Iterator[None]:
     Path(f"{SPARE}.csv").write_text(f"name,size\nfirst,{episode.random.choice(['1', '1.5'])}\n")
     cluster.wait("recovery", node, "the table is added", lambda: cluster.attempt(node, "schema", "add", f"{SPARE}.csv"))
     for other in cluster.nodes:
-        cluster.wait("recovery", other, "its new table has only new records", lambda: put(other, "new", 30) and is_new(other))
+        cluster.wait("recovery", other, "its new table takes a record", lambda: put(other, "new", 30))
+        cluster.wait("recovery", other, "its new table has only new records", lambda: is_new(other))
 
 
 def delete_late(episode: Episode) -> Iterator[None]:
@@ -194,7 +210,7 @@ def delete_late(episode: Episode) -> Iterator[None]:
     cluster.links.resets = True
     cluster.links.cut = {Link((away.name, node.name)) for node in cluster.nodes if node is not away}
     cluster.wait("recovery", away, f"it takes the deletion of {model}",
-                 lambda: cluster.http(away, "DELETE", f"/entries/{model}", 30).status in (204, 404))
+                 lambda: cluster.http(away, "DELETE", f"/entries/{model}", 30).status in (202, 204, 404))
     cluster.wait("signing", other, f"{model} is published again", lambda: publish(other))
     models.note_version(episode.caller(other), attempts[-1], attempts[-1].data["version"])
     yield

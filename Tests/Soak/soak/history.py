@@ -12,7 +12,8 @@ from typing import Any, Literal
 
 Outcome = Literal[
     "done",  # a read or a wait has its answer, a write is signed
-    "stored",  # a write is acknowledged, and gets its place at any later time
+    "accepted",  # a write is stored but not signed, and gets its place at any later time
+    "unconfirmed",  # a read shows the node's own state, which may be old
     "refused",  # a write has no effect, since its condition did not hold
     "missing",  # there is no such record, model or version
     "unknown",  # no answer, or a failure: a write may take effect at any later time, or never

@@ -57,7 +57,8 @@ def clone(episode: Episode) -> Iterator[None]:
         # The relays at the members' addresses take no connection of an unknown process.
         alone = cluster.processes.start(cluster.tools, *command[:command.index("--peer")])
         cluster.must(cluster.tools, "rpc-call", "--server", f"{node.keys['rpcKey']}@unix:{folder}/sock", "--identity",
-                     "caller.key", f"put-{caller.collection}", json.dumps(records.record(caller, "clone", "clone")))
+                     "caller.key", "--wait", "stored", f"put-{caller.collection}",
+                     json.dumps(records.record(caller, "clone", "clone")))
         alone.kill()
         alone.communicate()
         result = cluster.processes.run(cluster.tools, *command, limit=cluster.patience)

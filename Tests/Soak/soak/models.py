@@ -142,9 +142,9 @@ def move_branch(caller: Caller) -> Entry | None:
 
 
 def read_branch(caller: Caller, model: str = "") -> Entry:
-    """The hub reads the signed view. After a fresh read, that has every move that was answered before."""
+    """The hub reads the signed view. After a confirmed read, that has every move that was answered before."""
     with caller.record("read-branch", model or caller.random.choice(MODELS)) as entry:
-        if caller.http(entry, {}, "GET", f"/entries/{entry.key}?consistency=fresh").status == 200:
+        if caller.http(entry, {}, "GET", f"/entries/{entry.key}" + "?consistency=fresh" * caller.asks_old_node).status == 200:
             response = caller.http(entry, {200: "done"}, "GET", f"/api/models/{entry.key}/refs")
             if entry.outcome == "done":
                 entry.data["version"] = {ref["name"]: ref["targetCommit"] for ref in response.json()["branches"]}.get(BRANCH)
@@ -163,10 +163,11 @@ def rename(caller: Caller) -> Entry:
         caller.known.renamed.append(Revision(new, version, version))
         with asker.record("rename", old, version=version, to=new) as entry:
             if caller.random.random() < 0.5:
+                is_sure = not asker.asks_old_node
                 # A repeat could be refused because the first has held.
-                result = asker.run(entry, {0: "done"}, "rpc-call", *asker.access(), "--retries", "0", "--wait-signed",
+                result = asker.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *asker.access(), "--retries", "0",
                                    "rename-entry", json.dumps({"name": old, "newName": new}))
-                if result.status == 5 and "NO_SUCH_ENTRY" in result.errors:
+                if result.status == 5 and "NO_SUCH_ENTRY" in result.errors and is_sure:
                     entry.outcome = "refused"
             else:
                 asker.http(entry, {200: "done", 404: "refused"}, "POST", "/api/repos/move", {"fromRepo": old, "toRepo": new})
@@ -216,7 +217,8 @@ def undelete(caller: Caller) -> Entry:
     if published.outcome != "done":
         return published
     with caller.record("mistake", published.key) as deletion:
-        caller.http(deletion, {204: "done"}, "DELETE", f"/entries/{published.key}?wait=signed")
+        caller.http(deletion, {204: "done", 202: "accepted"}, "DELETE",
+                    f"/entries/{published.key}" + "?wait=signed" * caller.asks_old_node)
     if deletion.outcome != "done":
         return deletion
     # A node without a majority may not have heard of the deletion.

@@ -4,7 +4,7 @@ To find an order that explains a history takes exponential time when many writes
 values of a record, and each names its write. So it is enough to check that this one order explains every answer.
 
 Place 0 is the absent record at the start, and place N the record after its Nth change. Only a final answer has an end:
-a write that was merely stored, or not answered, may take its place at any time after its start.
+a write that was merely accepted, or not answered, may take its place at any time after its start.
 """
 
 import math
@@ -22,6 +22,11 @@ def writer(value: str) -> int:
 
 def count(value: str | None) -> int:
     return int(value.split(":")[1]) if value else 0
+
+
+def is_current(entry: Entry) -> bool:
+    """Whether it is a read that a majority has confirmed."""
+    return entry.kind == "read" and entry.outcome == "done" and entry.data["consistency"] in ("current", "fresh")
 
 
 def end(entry: Entry) -> float:
@@ -85,7 +90,7 @@ class Order:
 
     def _binds(self, entry: Entry) -> bool:
         if entry.kind == "read":
-            return entry.outcome == "done" and entry.data["consistency"] == "fresh"
+            return is_current(entry)
         if entry.outcome == "refused":
             return bool(entry.data["sure"])
         # A write that is not there at all is for `lost`.
@@ -108,28 +113,42 @@ class Order:
                 floors.append((place, entry))
 
     def wrong_reads(self) -> Iterator[str]:
-        """A signed read may be old, but shows what held. A local one shows at least what somebody has written."""
+        """A signed read may be old, but shows what held. A local or unconfirmed one shows what somebody has written."""
         for entry in self.entries:
             if entry.kind == "read" and (value := entry.data.get("value")):
                 write, place = self.writes.get(writer(value)), self._first_place(entry, 0)
                 if not write or write.start > entry.end:
                     yield f"shows what nobody had written: {entry}"
-                elif entry.data["consistency"] != "local" and (place is None or self.earliest[place] > entry.end):
+                elif entry.outcome == "done" and entry.data["consistency"] != "local" and (
+                        place is None or self.earliest[place] > entry.end):
                     yield f"shows what was not signed: {entry}"
 
+    def overlooked(self) -> Iterator[str]:
+        """A confirmed read without options shows the writes that its node had accepted before."""
+        accepted = [write for write in self.writes.values() if write.outcome == "accepted" and write.id in self.places]
+        for read in filter(is_current, self.entries):
+            earlier = [write for write in accepted if write.node == read.node and write.end < read.start]
+            if earlier and read.node and read.data["consistency"] == "current":
+                last = max(earlier, key=lambda write: self.places[write.id])
+                if self._first_place(read, self.places[last.id]) is None:
+                    yield f"overlooks a write of its node: {read}\n    which began after {last}"
+
     def lost(self, excused: set[int]) -> Iterator[str]:
-        """An acknowledged write has a place, after those that its node had acknowledged before it began."""
-        acknowledged = [entry for entry in self.writes.values() if entry.outcome in ("done", "stored")]
+        """A successful or accepted write has a place, after those that its node had answered before it began."""
+        acknowledged = [entry for entry in self.writes.values() if entry.outcome in ("done", "accepted")]
         ends: dict[str, list[float]] = {entry.node: [-math.inf] for entry in acknowledged}
         floors = {node: [0] for node in ends}
         for entry in sorted(acknowledged, key=lambda entry: entry.end):
-            floor = floors[entry.node][bisect_right(ends[entry.node], entry.start) - 1]
+            # Any of several servers may have accepted a write.
+            is_ordered = bool(entry.node) or entry.outcome == "done"
+            floor = floors[entry.node][bisect_right(ends[entry.node], entry.start) - 1] if is_ordered else 0
             # Only a deletion, or a condition that has failed, leaves no value.
-            traceless = entry.kind == "delete" or "expect" in entry.data and entry.outcome == "stored"
+            traceless = entry.kind == "delete" or "expect" in entry.data and entry.outcome == "accepted"
             if entry.id in self.places:
                 if self.places[entry.id] < floor:
                     yield f"comes before {self.values[floor]}, which its node had acknowledged earlier: {entry}"
-                ends[entry.node].append(entry.end)
-                floors[entry.node].append(max(floors[entry.node][-1], self.places[entry.id]))
+                if is_ordered:
+                    ends[entry.node].append(entry.end)
+                    floors[entry.node].append(max(floors[entry.node][-1], self.places[entry.id]))
             elif entry.id not in excused and not (traceless and self._first_place(entry, floor) is not None):
                 yield f"is lost: {entry}"

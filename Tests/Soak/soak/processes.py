@@ -63,9 +63,9 @@ class Processes:
         self._environment = {"PATH": os.environ["PATH"], "HYPERTOOLS_CACHE": "8M"}
 
     def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT, user: str = "operator",
-              clock: str = "") -> Process:
+              clock: str = "", **settings: str) -> Process:
         """Each user has a home, since the tools remember there what they have seen. `clock` is how far it is off, as +8d."""
-        environment = {**self._environment, "HOME": os.path.abspath(f"homes/{user}")}
+        environment = {**self._environment, **settings, "HOME": os.path.abspath(f"homes/{user}")}
         if clock:
             library = faketime_library()
             environment.update(LD_PRELOAD=library, FAKETIME=clock, FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
@@ -81,8 +81,9 @@ class Processes:
             self._started = [other for other in self._started if other.returncode is None] + [process]
         return process
 
-    def run(self, tools: Tools, tool: str, *arguments: str, limit: float, text: str = "", user: str = "operator") -> Result:
-        process = self.start(tools, tool, *arguments, errors=subprocess.PIPE, user=user)
+    def run(self, tools: Tools, tool: str, *arguments: str, limit: float, text: str = "", user: str = "operator",
+            **settings: str) -> Result:
+        process = self.start(tools, tool, *arguments, errors=subprocess.PIPE, user=user, **settings)
         try:
             output, errors = process.communicate(text, limit)
         except subprocess.TimeoutExpired:

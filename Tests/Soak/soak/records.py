@@ -10,11 +10,14 @@ from uuid import uuid4
 
 from .caller import Caller, Operation
 from .history import Entry, Outcome
+from .node import Node
 
 # Few, so that writes meet.
 KEYS = [f"record-{number}" for number in range(6)]
 # Patches have records of their own, since a conditional put must know all fields.
 PATCHED = [f"patched-{number}" for number in range(3)]
+# A caller with only one server gives its writes no ids, so it could apply one twice if it retried.
+NO_RETRY = ["--retries", "0"]
 
 
 def record(caller: Caller, key: str, value: str) -> dict[str, str]:
@@ -45,60 +48,75 @@ def change(caller: Caller, conditional: bool) -> AbstractContextManager[Entry]:
     return caller.record(caller.random.choice(kinds), key)
 
 
-def call(caller: Caller, entry: Entry, *options: str) -> str:
+def servers(caller: Caller, entry: Entry, fails_over: bool) -> list[Node]:
+    """The caller's own node, and perhaps all others after it."""
+    if not fails_over:
+        return [caller.node]
+    entry.node = ""
+    return [caller.node, *(node for node in caller.cluster.nodes if node is not caller.node)]
+
+
+def call(caller: Caller, entry: Entry, *options: str, fails_over: bool = False) -> str:
     if entry.kind == "put" and "expect" in entry.data:
         expected = entry.data["expect"]
         options += ("--if-unchanged", json.dumps(record(caller, entry.key, expected))) if expected else ("--if-absent",)
     method = "increment" if entry.kind == "increment" else f"{entry.kind}-{caller.collection}"
-    signed = "--wait-signed" in options
-    result = caller.run(entry, {0: "done" if signed else "stored"}, "rpc-call", *options, method,
-                        json.dumps(request(caller, entry)))
+    nodes = servers(caller, entry, fails_over)
+    # Without a majority, a node of the last release refuses by its own records.
+    is_sure = all(node.tools is caller.cluster.tools for node in nodes)
+    result = caller.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *caller.access(*nodes), *NO_RETRY * (not fails_over),
+                        *options, method, json.dumps(request(caller, entry)))
     if result.status == 5 and "CONDITION_FAILED" in result.errors:
-        entry.outcome = "refused"
-        entry.data["sure"] &= signed
+        entry.outcome, entry.data["sure"] = "refused", is_sure
     elif entry.outcome == "unknown" and entry.node and "stored at" in result.errors:
-        entry.outcome = "stored"
+        entry.outcome = "accepted"
     if entry.outcome == "done" and entry.kind in ("put", "patch"):
         caller.known.values[entry.key] = f"{entry.id}:0"
     return result.output
 
 
-def write(caller: Caller, signed: bool, conditional: bool = False) -> Entry:
+def write(caller: Caller, conditional: bool = False, fails_over: bool = False) -> Entry:
     with change(caller, conditional) as entry:
-        # Without --once, a repeated write may count twice.
-        call(caller, entry, *caller.access(), "--retries", "0", *["--wait-signed"] * signed)
+        call(caller, entry, fails_over=fails_over)
     return entry
 
 
-def probe(caller: Caller, key: str = "probe") -> bool:
-    """Whether a write at the node is signed."""
+def put(caller: Caller, key: str, by_http: bool = False) -> Entry:
     with caller.record("put", key) as entry:
-        call(caller, entry, *caller.access(), "--retries", "0", "--wait-signed")
+        if by_http:
+            send(caller, entry)
+        else:
+            call(caller, entry)
+    return entry
+
+
+def probe(caller: Caller) -> bool:
+    """Whether a write at the node is signed, however slowly."""
+    with caller.record("put", "probe") as entry:
+        call(caller, entry, "--wait-signed")
     return entry.outcome == "done"
 
 
 def write_and_ask(caller: Caller) -> Entry:
-    """Takes the ticket of a conditional write to any node."""
+    """If a conditional write is only accepted, takes its ticket to any node."""
     with change(caller, conditional=True) as entry:
-        ticket = call(caller, entry, *caller.access(), "--retries", "0")
-        if entry.outcome == "stored" and ticket:
-            other = caller.random.choice(caller.cluster.nodes)
-            result = caller.run(entry, {0: "done"}, "rpc-call", *caller.access(other), "outcome", ticket.strip())
+        output = call(caller, entry)
+        if entry.outcome == "accepted" and "ticket" in output:
+            other, ticket = caller.random.choice(caller.cluster.nodes), json.dumps(json.loads(output)["ticket"])
+            result = caller.run(entry, {0: "done"}, "rpc-call", *caller.access(other), "outcome", ticket)
             if result.status in (None, 1, 3, 4, 5):
-                entry.outcome = "refused" if "CONDITION_FAILED" in result.errors else "stored"
-            entry.data.update(asked=other.name, sure=True)
+                entry.outcome = "refused" if "CONDITION_FAILED" in result.errors else "accepted"
+            entry.data["asked"] = other.name
     return entry
 
 
 def write_once(caller: Caller) -> Entry:
-    nodes = caller.cluster.nodes
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
-        entry.node = ""
-        call(caller, entry, *caller.access(*nodes), "--once", "--wait-signed")
+        call(caller, entry, "--once", fails_over=True)
     return entry
 
 
-def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
+def send(caller: Caller, entry: Entry, **headers: str) -> None:
     path, method = f"/{caller.collection}/{entry.key}", entry.kind.upper()
     body: object = None if entry.kind == "delete" else request(caller, entry)
     if entry.kind == "increment":
@@ -108,39 +126,39 @@ def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
         condition: dict[str, object]
         condition = {"ifUnchanged": record(caller, entry.key, expected)} if expected else {"ifAbsent": True}
         path, method, body = "/write", "POST", {"changes": [{"put": caller.collection, "record": body, **condition}]}
-    outcomes: dict[int, Outcome] = {status: "done" if signed else "stored" for status in (200, 201, 204)}
-    outcomes.update({202: "stored", 404: "refused", 412: "refused"})
-    response = caller.http(entry, outcomes, method, path + "?wait=signed" * signed, body, **headers)
-    if entry.node and b"NOT_SIGNED" in response.body:
-        entry.outcome = "stored"
-    entry.data["sure"] &= signed
+    outcomes: dict[int, Outcome] = {200: "done", 201: "done", 204: "done", 202: "accepted", 404: "refused", 412: "refused"}
+    is_old = caller.asks_old_node
+    response = caller.http(entry, outcomes, method, path + "?wait=signed" * is_old, body, **headers)
+    if b"NOT_SIGNED" in response.body:
+        # Unless it is asked to, no node answers a stored write with 5xx.
+        entry.outcome = "accepted" if is_old else "broken"
 
 
 def write_by_http(caller: Caller) -> Entry:
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
-        send(caller, entry, signed=caller.random.random() < 0.6)
+        send(caller, entry)
     return entry
 
 
 def write_twice(caller: Caller) -> Entry:
-    """Repeats a request under its key, as a caller does that has lost the answer."""
+    """Repeats a request under its key, as a caller does that has lost the answer. An accepted write is not repeated."""
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
         entry.node, key, outcomes = "", str(uuid4()), []
         for node in caller.random.sample(caller.cluster.nodes, 2):
-            send(replace(caller, node=node), entry, signed=True, Idempotency_Key=key)
+            send(replace(caller, node=node), entry, Idempotency_Key=key)
             outcomes.append(entry.outcome)
-            if entry.outcome == "refused":
+            if entry.outcome in ("refused", "accepted", "broken"):
                 break
         entry.data["answers"] = outcomes
         if outcomes[0] == "done":
-            entry.outcome = "broken" if entry.outcome == "refused" else "done"
+            entry.outcome = "broken" if entry.outcome in ("refused", "broken") else "done"
     return entry
 
 
 def patch(caller: Caller, ways: list[Callable[[Caller], Entry]]) -> Entry | None:
     """Sets the value and one more field of a record that surely exists, and may add to its `count`."""
     key = caller.random.choice(PATCHED)
-    if key in caller.known.values or probe(caller, key):
+    if key in caller.known.values or put(caller, key).outcome == "done":
         return caller.random.choice(ways)(replace(caller, patched=key))
     return None
 
@@ -150,28 +168,37 @@ def batch(caller: Caller) -> Entry:
     with ExitStack() as stack:
         keys = caller.random.sample(range(500), caller.random.choice([5, 50, 300]))
         entries = [stack.enter_context(caller.record("put", f"bulk-{key}")) for key in keys]
-        signed = caller.random.random() < 0.5
         result = caller.run(
-            entries[0], {}, "rpc-call", *caller.access(), "--retries", "0", *["--wait-signed"] * signed, "--batch",
-            f"put-{caller.collection}", text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
+            entries[0], {8: "unknown"}, "rpc-call", *caller.access(), *NO_RETRY, "--batch", f"put-{caller.collection}",
+            text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
         for entry, line in zip(entries, result.lines() if result.status is not None else []):
-            if line["ok"] or line["code"] == "NOT_SIGNED":
-                entry.outcome = "done" if line["ok"] and signed else "stored"
+            if line["ok"]:
+                entry.outcome = "done" if line.get("decided", True) else "accepted"
     return entries[0]
 
 
-def read(caller: Caller, consistency: str) -> Entry:
-    """By a call or over HTTP."""
+def read(caller: Caller, consistency: str = "current", fails_over: bool = False) -> Entry:
+    """By a call or over HTTP. Only the default, `current`, may be unconfirmed."""
     with caller.record("read", caller.random.choice(KEYS), consistency=consistency) as entry:
-        named = consistency != "local"
-        if caller.random.random() < 0.5:
-            text = caller.run(entry, {0: "done", 1: "missing"}, "rpc-call", *caller.access(),
-                              *["--consistency", consistency] * named, f"get-{caller.collection}",
-                              json.dumps({"name": entry.key})).output
+        is_default, by_call = consistency == "current", fails_over or caller.random.random() < 0.5
+        if is_default and caller.asks_old_node:
+            # Such a node does not wait for its own writes.
+            entry.data["consistency"] = "fresh"
+        if by_call:
+            result = caller.run(entry, {0: "done", 1: "missing", 8: "unconfirmed" if is_default else "broken"}, "rpc-call",
+                                *caller.access(*servers(caller, entry, fails_over)),
+                                *["--consistency", consistency] * (not is_default), f"get-{caller.collection}",
+                                json.dumps({"name": entry.key}))
+            note_value(caller, entry, result.output)
         else:
-            path = f"/{caller.collection}/{entry.key}" + f"?consistency={consistency}" * named
-            text = caller.http(entry, {200: "done", 404: "missing"}, "GET", path).body.decode()
-        note_value(caller, entry, text)
+            query = f"?consistency={entry.data['consistency']}" * (entry.data["consistency"] != "current")
+            response = caller.http(entry, {200: "done", 203: "unconfirmed", 404: "missing"}, "GET",
+                                   f"/{caller.collection}/{entry.key}{query}")
+            if b"NOT_FOUND_UNCONFIRMED" in response.body:
+                entry.outcome = "unconfirmed"
+            if entry.outcome == "unconfirmed" and query:
+                entry.outcome = "broken"
+            note_value(caller, entry, response.body.decode() if response.status != 404 else "")
     return entry
 
 
@@ -186,28 +213,35 @@ def read_with_proof(caller: Caller) -> Entry:
 
 
 def note_value(caller: Caller, entry: Entry, text: str) -> None:
-    if entry.outcome in ("done", "missing"):
-        value = json.loads(text)["description"] if entry.outcome == "done" else None
-        entry.outcome, entry.data["value"] = "done", value
-        caller.known.values[entry.key] = value
+    """An unconfirmed read has no text if it has found no record."""
+    if entry.outcome in ("done", "missing", "unconfirmed"):
+        is_found = entry.outcome == "done" or entry.outcome == "unconfirmed" and text
+        caller.known.values[entry.key] = entry.data["value"] = json.loads(text)["description"] if is_found else None
+        if entry.outcome == "missing":
+            entry.outcome = "done"
 
+
+CALLS: list[Callable[[Caller], Entry]] = [
+    partial(write, conditional=conditional, fails_over=fails_over) for conditional in (False, True)
+    for fails_over in (False, True)]
 
 OPERATIONS = [
-    Operation("write", 8, partial(write, signed=False)),
-    Operation("signed-write", 8, partial(write, signed=True)),
-    Operation("condition", 2, partial(write, signed=False, conditional=True)),
-    Operation("signed-condition", 5, partial(write, signed=True, conditional=True)),
+    Operation("write", 10, write),
+    Operation("failover-write", 8, partial(write, fails_over=True)),
+    Operation("condition", 5, partial(write, conditional=True)),
+    Operation("failover-condition", 3, partial(write, conditional=True, fails_over=True)),
     Operation("ticket", 3, write_and_ask),
-    Operation("http-write", 10, write_by_http),
-    Operation("once", 5, write_once),
-    Operation("idempotency-key", 5, write_twice),
-    Operation("patch", 6, partial(patch, ways=[partial(write, signed=False), partial(write, signed=True),
-                                               partial(write, signed=True, conditional=True), write_and_ask])),
-    Operation("patch-once", 4, partial(patch, ways=[write_once])),
-    Operation("http-patch", 4, partial(patch, ways=[write_by_http, write_twice])),
+    Operation("http-write", 12, write_by_http),
+    Operation("patch", 8, partial(patch, ways=[*CALLS, write_and_ask])),
+    Operation("http-patch", 4, partial(patch, ways=[write_by_http])),
     Operation("batch", 0.5, batch),
-    Operation("local-read", 8, partial(read, consistency="local")),
-    Operation("signed-read", 8, partial(read, consistency="signed")),
-    Operation("fresh-read", 20, partial(read, consistency="fresh")),
+    Operation("read", 24, read),
+    Operation("failover-read", 4, partial(read, fails_over=True)),
+    # Each of these is about the promise of an option.
+    Operation("once", 2, write_once),
+    Operation("idempotency-key", 4, write_twice),
+    Operation("patch-once", 3, partial(patch, ways=[write_once, write_twice])),
+    Operation("local-read", 4, partial(read, consistency="local")),
+    Operation("signed-read", 4, partial(read, consistency="signed")),
     Operation("proven-read", 3, read_with_proof),
 ]

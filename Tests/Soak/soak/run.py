@@ -29,7 +29,7 @@ ALARMS = {"quorum", "stalled", "no-agreement", "store", "disk-full"}
 
 
 def is_answered(entry: Entry | None) -> bool:
-    return entry is None or entry.outcome != "unknown"
+    return entry is None or entry.outcome not in ("unknown", "accepted", "unconfirmed")
 
 
 class Run:
@@ -114,7 +114,7 @@ class Run:
                               lambda: self.cluster.http(node, "POST", "/api/repos/create", 60, body).status in (200, 409))
 
     def _try_each_operation(self) -> None:
-        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster."""
+        """Under load any failure passes as unknown, so each operation must get a final answer in a sound cluster."""
         for operation, node in zip(self.operations, cycle(self.cluster.nodes)):
             self.cluster.wait("recovery", node, f"{operation.name} is answered",
                               lambda: is_answered(operation.run(self._caller(node))))

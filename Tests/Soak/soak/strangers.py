@@ -17,7 +17,8 @@ def by_tool(caller: Caller, way: str) -> Entry:
             "view": ["hdb-view", "get", "probe", "--collection", caller.collection, "--base", base, "--peer", server],
             "drive": ["hc-drive", "cat", f"model:{MODELS[0]}", "config.json", "--store", store, "--server", server],
         }[way]
-        entry.data["got"] = caller.run(entry, {0: "done", 1: "missing", 5: "refused"}, *command).output[:200]
+        outcomes: dict[int, Outcome] = {0: "done", 1: "missing", 5: "refused", 8: "done"}
+        entry.data["got"] = caller.run(entry, outcomes, *command).output[:200]
     return entry
 
 
@@ -28,7 +29,7 @@ def by_http(caller: Caller) -> Entry:
         paths += ["/api/models", f"/{MODELS[0]}/resolve/main/config.json"]
     with caller.record("stranger", caller.random.choice(paths)) as entry:
         response = caller.node.http("GET", entry.key, None, {}, caller.timeout)
-        outcomes: dict[int, Outcome] = {200: "done", 401: "refused", 403: "refused", 404: "missing"}
+        outcomes: dict[int, Outcome] = {200: "done", 203: "done", 401: "refused", 403: "refused", 404: "missing"}
         entry.outcome = outcomes.get(response.status, "unknown")
         entry.data["got"] = response.body[:200].decode(errors="replace") if entry.outcome == "done" else ""
     return entry

@@ -7,6 +7,8 @@ import Registry
 import Transport
 
 /// Three nodes of a registry on the loopback, each a process with a store of its own, and a caller of the first.
+///
+/// Its puts have the prefix `local/`, so the node answers them as soon as they are stored.
 final class RegistryCluster {
   /// Milliseconds from the call.
   struct Latency {
@@ -133,7 +135,7 @@ final class RegistryCluster {
       let before = try store.read { view.length }
       let entry = next()
       let start = now()
-      _ = try call("put-entry", entry)
+      _ = try call("local/put-entry", entry)
       latency.acknowledged.append((now() - start) * 1000)
       // Indexers vote at once only if a caller waits.
       _ = try call("wait-signed", [])
@@ -155,7 +157,7 @@ final class RegistryCluster {
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (index, entry) in entries.enumerated() {
           if index >= window { try await group.next() }
-          group.addTask { _ = try await client.call("put-entry", entry) }
+          group.addTask { _ = try await client.call("local/put-entry", entry) }
         }
         try await group.waitForAll()
       }

@@ -28,7 +28,7 @@ final class ToolCluster {
       try first.admin("add-writer", node.localKey)
       try settle()
     }
-    try NodeCaller(first, on: loop).call("put-entry", each: entries.map { $0.encoded() })
+    try NodeCaller(first, on: loop).call("local/put-entry", each: entries.map { $0.encoded() })
     try settle()
   }
 
@@ -118,7 +118,7 @@ final class ToolCluster {
     return try (0..<count).map { _ in
       let request = nextChange()
       return try milliseconds {
-        try caller.call("put-entry", request)
+        try caller.call("local/put-entry", request)
         try caller.call("wait-signed")
       }
     }
@@ -126,7 +126,7 @@ final class ToolCluster {
 
   func overwriteInBulk(_ count: Int) throws {
     let requests = (0..<min(count, entries.count)).map { _ in nextChange() }
-    try NodeCaller(first, on: loop).call("put-entry", each: requests)
+    try NodeCaller(first, on: loop).call("local/put-entry", each: requests)
     try settle()
   }
 
@@ -134,9 +134,9 @@ final class ToolCluster {
   func rename(_ count: Int) throws {
     let indexes = (0..<min(count, entries.count)).map { _ in nextIndex() }
     let caller = try NodeCaller(first, on: loop)
-    try caller.call("delete-entry", each: indexes.map { EntryName(entries[$0].name).encoded() })
+    try caller.call("local/delete-entry", each: indexes.map { EntryName(entries[$0].name).encoded() })
     for index in indexes { entries[index].name += "-next" }
-    try caller.call("put-entry", each: indexes.map { entries[$0].encoded() })
+    try caller.call("local/put-entry", each: indexes.map { entries[$0].encoded() })
     try settle()
   }
 
@@ -147,7 +147,7 @@ final class ToolCluster {
       let entry = entries[nextIndex()]
       let request = EntryName(entry.name).encoded()
       var reply: [UInt8] = []
-      let time = try milliseconds { reply = try caller.call("get-entry", request) }
+      let time = try milliseconds { reply = try caller.call("local/get-entry", request) }
       guard try EntryResult(decoding: reply).entry?.driveKey == entry.driveKey else { throw Entries.missing }
       return time
     }
