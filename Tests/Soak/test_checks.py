@@ -228,6 +228,15 @@ class Others(Case):
         self.fails("minority", cut, entry("put", 2, 2, 3, "refused", expect=None))
         self.fails("minority", cut, read(2, 3, None))
 
+    def test_a_call_without_options_needs_no_majority(self) -> None:
+        def failed(kind: str, by: str, **data: Any) -> Entry:
+            return entry(kind, 1, 0, 5, "unknown", by=by, error="(NO_MAJORITY)", **data)
+
+        self.passes(failed("put", "rpc-call --wait-signed put-item"), failed("read", "GET /item/key?consistency=fresh"),
+                    failed("put", "POST /write", expect=None))
+        self.fails("availability", failed("put", "rpc-call put-item"))
+        self.fails("availability", failed("read", "GET /item/key"))
+
     def test_a_download_has_the_bytes_of_its_id(self) -> None:
         published = entry("publish", 1, 0, 1, version="v", files={"weights": "aa"})
         self.passes(published, entry("download", 2, 2, 3, version="v", files={"weights": "aa"}))

@@ -124,6 +124,14 @@ def minority(entries: Entries) -> Iterator[str]:
                 yield f"needs a majority: {entry}\n    during {episode}"
 
 
+def availability(entries: Entries) -> Iterator[str]:
+    """Without a majority, a node still accepts a plain put and answers a read, unless the caller insists on a majority."""
+    for entry in of(entries, "put", "read"):
+        insists = any(word in entry.data.get("by", "") for word in ("signed", "fresh"))
+        if entry.node and "expect" not in entry.data and not insists and "NO_MAJORITY" in entry.data.get("error", ""):
+            yield f"needs no majority: {entry}"
+
+
 def downloads(entries: Entries) -> Iterator[str]:
     """A download has the bytes that were published under its id."""
     published = {entry.data.get("version"): entry for entry in of(entries, "publish")}
@@ -248,6 +256,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "conflicts": conflicts,
     "patches": patches,
     "minority": minority,
+    "availability": availability,
     "downloads": downloads,
     "versions": versions,
     "branches": branches,
