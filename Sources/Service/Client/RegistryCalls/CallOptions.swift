@@ -5,7 +5,7 @@ package import Definitions
 /// `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/][expect/]METHOD`. A resolved key has `id` in place of `key`.
 ///
 /// They are part of the method's name so that a node that does not know them refuses the call. The consistency `current` is
-/// written `settled/current`: the refusal of a node of release 0.6.0 then quotes other words than that of a JavaScript server.
+/// written `local/current`: the refusal of a node of release 0.6.0 then quotes other words than that of a JavaScript server.
 package struct CallOptions: Sendable, Hashable {
   /// The error context that marks a refusal as replayed from an earlier write with the same idempotency key.
   package static let replayedContext = "replayed"
@@ -49,7 +49,7 @@ package struct CallOptions: Sendable, Hashable {
       consistency = named
       parts.removeFirst()
     }
-    if consistency == .settled, parts.count > 1, let word = parts.first,
+    if parts.startIndex == 1, consistency == .local, parts.count > 1, let word = parts.first,
       word == Self.currentTerms.single || word == Self.currentTerms.inOrder
     {
       (consistency, keepsOrder) = (.current, word == Self.currentTerms.inOrder)
@@ -92,7 +92,7 @@ package struct CallOptions: Sendable, Hashable {
     let level =
       switch consistency {
       case .local: ""
-      case .current: "settled/\(keepsOrder ? Self.currentTerms.inOrder : Self.currentTerms.single)/"
+      case .current: "local/\(keepsOrder ? Self.currentTerms.inOrder : Self.currentTerms.single)/"
       default: "\(consistency)/"
       }
     return level + once + keyed + expect + name

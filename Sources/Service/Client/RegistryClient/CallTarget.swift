@@ -35,7 +35,9 @@ package struct NegotiatedReply: Sendable {
         (reply, standsIn) = (try negotiation.marked(await send(name)), negotiation.standsIn)
         return
       } catch {
-        guard name != method, negotiation.fallBack(after: error, hasID: wanted.countsOnce) else { throw error }
+        guard name != method, negotiation.fallBack(after: error, hasID: wanted.countsOnce) else {
+          throw negotiation.reported(error)
+        }
         var options = negotiation.options
         (options.id, options.key) = (wanted.id, wanted.key)
         name = options.method(negotiation.sentMethod)

@@ -64,7 +64,7 @@ final class FailoverCaller: CallTarget, Sendable {
     let isCareful =
       count > 1 && RegistryMethod.writes(method) && [.current, .settled].contains(options.consistency)
       && NodeMethod(rawValue: method).map { $0 == .write } != false
-    if isCareful, !options.countsOnce { repeatability = .never }
+    if isCareful || options.consistency == .current, repeatability == .ifUnanswered { repeatability = .never }
     var (needsTerms, hasOwnID) = (isCareful && !options.countsOnce, false)
     var rotation = ServerRotation(count: count, startingAt: fixed == nil ? connections.current : 0)
     var search = MajoritySearch<Int>(serverCount: count)

@@ -46,6 +46,15 @@ package struct Negotiation: Sendable {
     return true
   }
 
+  /// The error to report for a call that has failed. An older node refuses a write by its own records even without a majority.
+  package func reported(_ error: RPCError) -> RPCError {
+    guard lacksMajority, let cause = error.cause, FailureCode(cause.code)?.dependsOnRecords == true else {
+      return error
+    }
+    let text = "Nothing was stored: the node has no majority, and its own records refuse the write (\(cause.message))"
+    return .requestFailed(RPCError.Cause(text, code: FailureCode.noMajority.rawValue))
+  }
+
   /// A reply with its standing. The replies to calls without the consistency `current` count as final.
   package func marked(_ reply: [UInt8]) throws(RPCError) -> MarkedReply {
     if options.hasMarkedReply {

@@ -11,7 +11,7 @@ extension CallRunner {
   private func repeatability(_ number: Int) -> Repeatability {
     // `wait-signed` is about the called node's own writes, so another node cannot overrule its NOT_SIGNED.
     isIdempotent && kind.method != RegistryMethod.waitSigned
-      ? .always : window.isRepeatable(number) && !options.isCareful ? .ifUnanswered : .never
+      ? .always : window.isRepeatable(number) && !options.sendsOnlyOnce ? .ifUnanswered : .never
   }
 
   func isRepeatedIfUnanswered(_ number: Int) -> Bool {

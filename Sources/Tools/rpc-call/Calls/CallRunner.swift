@@ -335,7 +335,9 @@ final class CallRunner {
     var result = result
     if options.marksReplies {
       if kind.effect != .reads, result.failureCode == .notSigned { return finish(number, nil) }
-      do { return replied(number, marked: try options.marked(result.get())) } catch { result = .failure(error) }
+      do { return replied(number, marked: try options.marked(result.get())) } catch {
+        result = .failure(options.reported(error))
+      }
     }
     link.answered()
     var reply: [UInt8]

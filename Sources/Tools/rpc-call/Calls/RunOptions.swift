@@ -51,6 +51,11 @@ struct RunOptions {
   var marksReplies: Bool { isCurrent && sent.isStated }
   var countsOnce: Bool { once?.isActive == true }
 
+  /// Whether a write without an id is never sent twice. Its second copy could undo a newer write.
+  var sendsOnlyOnce: Bool { isCareful || marksReplies }
+
+  func reported(_ error: RPCError) -> RPCError { negotiation.reported(error) }
+
   func marked(_ reply: [UInt8]) throws(RPCError) -> MarkedReply { try negotiation.marked(reply) }
 
   /// Gives a request the next id, with which it can be repeated.
