@@ -227,11 +227,12 @@ import Transport
     let refusals = Atomic(0)
     for (amount, expected) in [(2, 0), (400, 1)] {
       let sales = items.once("sale", onReplay: {}, onExpectedRefusal: { refusals.add(1, ordering: .relaxed) })
-      let ticket = try await sales.patch(["id": 1], add: ["count": -Double(amount)], if: [.gte("count", amount)])
+      let ticket = try await sales.patch(
+        ["id": 1], add: ["count": -Double(amount)], if: [.gte("count", amount)], wait: .stored)
       #expect(ticket.object?.keys == ["writer", "length"])
       #expect(refusals.load(ordering: .relaxed) == expected)
     }
-    #expect(try await items.get(["id": 1])?.count == 1)
+    #expect(try await items.reading(.local).get(["id": 1])?.count == 1)
     await first.stop()
   }
 
@@ -360,12 +361,12 @@ import Transport
       Task { _ = try await items.put(Item(id: 3, owner: ""), wait: .signed) },
       Task { for try await change in changes { Issue.record("\(change) is not signed") } },
     ]
-    try await eventually("the write") { try await items.get(["id": 3]) != nil }
+    try await eventually("the write") { try await items.reading(.local).get(["id": 3]) != nil }
     for task in waits {
       task.cancel()
       await #expect(throws: CancellationError.self) { try await task.value }
     }
-    #expect(try await items.get(["id": 2]) == nil)
+    #expect(try await items.reading(.local).get(["id": 2]) == nil)
     await first.stop()
   }
 

@@ -10,7 +10,7 @@ import Testing
   @Test func eachMethodHasAHandlerOfItsKind() {
     let handlers = MethodHandler.common.merging(MethodHandler.registry) { first, _ in first }
     #expect(
-      Set(RegistryMethod.all.map(\.name) + [NodeMethod.proveState.rawValue, NodeMethod.useInvitation.rawValue])
+      Set(RegistryMethod.all.map(\.name) + [NodeMethod.proveState, .useInvitation, .writeTerms].map(\.rawValue))
         == Set(handlers.keys))
     for method in RegistryMethod.all {
       let writes = if case .write = handlers[method.name] { true } else { false }

@@ -164,8 +164,7 @@ def rename(caller: Caller) -> Entry:
         with asker.record("rename", old, version=version, to=new) as entry:
             if caller.random.random() < 0.5:
                 is_sure = not asker.asks_old_node
-                # A repeat could be refused because the first has held.
-                result = asker.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *asker.access(), "--retries", "0",
+                result = asker.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *asker.access(),
                                    "rename-entry", json.dumps({"name": old, "newName": new}))
                 if result.status == 5 and "NO_SUCH_ENTRY" in result.errors and is_sure:
                     entry.outcome = "refused"

@@ -16,7 +16,7 @@ from .node import Node
 KEYS = [f"record-{number}" for number in range(6)]
 # Patches have records of their own, since a conditional put must know all fields.
 PATCHED = [f"patched-{number}" for number in range(3)]
-# A caller with only one server gives its writes no ids, so it could apply one twice if it retried.
+# With --wait-signed or --wait stored and one server, a caller repeats a plain write without an id, and so could apply it twice.
 NO_RETRY = ["--retries", "0"]
 
 
@@ -64,7 +64,8 @@ def call(caller: Caller, entry: Entry, *options: str, fails_over: bool = False) 
     nodes = servers(caller, entry, fails_over)
     # Without a majority, a node of the last release refuses by its own records.
     is_sure = all(node.tools is caller.cluster.tools for node in nodes)
-    result = caller.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *caller.access(*nodes), *NO_RETRY * (not fails_over),
+    may_repeat = not fails_over and any(option.startswith("--wait") for option in options)
+    result = caller.run(entry, {0: "done", 8: "accepted"}, "rpc-call", *caller.access(*nodes), *NO_RETRY * may_repeat,
                         *options, method, json.dumps(request(caller, entry)))
     if result.status == 5 and "CONDITION_FAILED" in result.errors:
         entry.outcome, entry.data["sure"] = "refused", is_sure
@@ -169,7 +170,7 @@ def batch(caller: Caller) -> Entry:
         keys = caller.random.sample(range(500), caller.random.choice([5, 50, 300]))
         entries = [stack.enter_context(caller.record("put", f"bulk-{key}")) for key in keys]
         result = caller.run(
-            entries[0], {8: "unknown"}, "rpc-call", *caller.access(), *NO_RETRY, "--batch", f"put-{caller.collection}",
+            entries[0], {8: "unknown"}, "rpc-call", *caller.access(), "--batch", f"put-{caller.collection}",
             text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
         for entry, line in zip(entries, result.lines() if result.status is not None else []):
             if line["ok"]:
