@@ -31,7 +31,8 @@ enum CurrentRead {
 
   @Sendable private static func unconfirmed(_ response: HTTPResponse) -> HTTPResponse {
     var response = response
-    if response.status == .ok { response.status = .nonAuthoritative }
+    // A cache would show a stored 203 again when the node later answers 304.
+    if response.status == .ok { (response.status, response.fields["Cache-Control"]) = (.nonAuthoritative, "no-store") }
     guard response.status == .notFound, let text = (try? JSON(parsing: response.body))?["error"]?.string else {
       return response
     }

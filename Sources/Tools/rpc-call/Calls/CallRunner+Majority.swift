@@ -90,7 +90,7 @@ extension CallRunner {
     pending.add(
       PendingOutcomes.Write(
         number: number, ticket: window[number].ticket, holdsOnceSigned: marked.standing == .unsigned,
-        server: link.server.key))
+        server: link.server.key, storedTime: now))
   }
 
   /// Ends a stored write with its outcome, or as accepted if that is nil.
@@ -141,7 +141,7 @@ extension CallRunner {
     } else {
       choice.noteMajority(on: link.number, at: now)
     }
-    let ended = pending.told(about: number, answer, at: now)
+    let ended = pending.told(about: number, answer)
     if !ended.isEmpty { link.answered() }
     for (number, result) in ended { finish(number, result) }
   }

@@ -14,13 +14,14 @@ struct PendingOutcomes {
     let ticket: [UInt8]?
     let holdsOnceSigned: Bool
     let server: Fixed32
+    let storedTime: UInt64
     /// Whether a node has given up on the write's signature. Such a write is never sent again.
     var isLate = false
   }
 
-  /// The pause between two covering questions while further writes flow. Each question makes the indexers vote at once, which
-  /// slows a load.
-  private static let pauseMilliseconds: UInt64 = 200
+  /// While further writes flow, a question is only about writes of this age, which are mostly signed by then. A question that has
+  /// to wait makes the indexers vote without rest, which slows a load.
+  private static let ageMilliseconds: UInt64 = 400
 
   private var waiting: Deque<Write> = []
   /// The writes that the covering question in flight is about. That question names the last of them.
@@ -28,7 +29,6 @@ struct PendingOutcomes {
   /// The signed writes whose own questions are yet to be sent, and those whose questions are in flight.
   private var due: Deque<Write> = []
   private var asked: [Int: Write] = [:]
-  private var nextTime: UInt64 = 0
 
   var count: Int { waiting.count + covered.count + due.count + asked.count }
 
@@ -47,8 +47,11 @@ struct PendingOutcomes {
       asked[write.number] = write
       questions.append(write)
     }
-    guard covered.isEmpty, let first = waiting.first, !isBusy || now >= nextTime else { return questions }
-    covered = Array(waiting.prefix { $0.server == first.server })
+    guard covered.isEmpty, let first = waiting.first else { return questions }
+    // The margin lets one question cover the writes of some time.
+    if isBusy, now < first.storedTime + Self.ageMilliseconds * 5 / 4 { return questions }
+    covered = Array(
+      waiting.prefix { $0.server == first.server && (!isBusy || now >= $0.storedTime + Self.ageMilliseconds) })
     waiting.removeFirst(covered.count)
     return questions + covered.suffix(1)
   }
@@ -57,7 +60,7 @@ struct PendingOutcomes {
   ///
   /// - Returns: the writes that end with this answer. Those without a result are accepted.
   mutating func told(
-    about number: Int, _ answer: Result<[UInt8], RPCError>, at now: UInt64
+    about number: Int, _ answer: Result<[UInt8], RPCError>
   ) -> [(number: Int, result: Result<[UInt8], RPCError>?)] {
     let code = answer.failureCode
     let result: Result<[UInt8], RPCError>? =
@@ -65,7 +68,6 @@ struct PendingOutcomes {
     if asked.removeValue(forKey: number) != nil { return [(number, result)] }
     guard covered.last?.number == number else { return [] }
     let earlier = exchange(&covered, with: []).dropLast()
-    nextTime = now + Self.pauseMilliseconds
     var ended = [(number: number, result: result)]
     for write in earlier {
       if result != nil, write.holdsOnceSigned, code != .ignored {
