@@ -11,7 +11,8 @@ package struct Negotiation: Sendable {
   package private(set) var options: CallOptions
   /// Whether the caller does the work of the consistency `current` in the node's place.
   package private(set) var standsIn = false
-  private var lacksMajority = false
+  /// Whether such an older node has shown that it has no majority.
+  package var lacksMajority = false
   private let method: String
 
   package init(_ options: CallOptions, method: String) { (self.options, self.method) = (options, method) }
@@ -19,8 +20,12 @@ package struct Negotiation: Sendable {
   private var isWriteTerms: Bool { method == NodeMethod.writeTerms.rawValue }
   private var writes: Bool { RegistryMethod.writes(method) }
 
-  /// The method to send. An older node shows whether it has a majority by a fresh `status`.
-  package var sentMethod: String { standsIn && isWriteTerms ? NodeMethod.status.rawValue : method }
+  /// The method to send. An older node shows whether it has a majority by a fresh `status`. Without one, it must store an entry
+  /// even if its own records already have that entry.
+  package var sentMethod: String {
+    guard standsIn else { return method }
+    return isWriteTerms ? NodeMethod.status.rawValue : lacksMajority && method == "ensure-entry" ? "put-entry" : method
+  }
 
   /// Whether an error may be the refusal of options, so that a call with other options can succeed.
   package func concernsOptions(_ error: RPCError) -> Bool {
@@ -48,7 +53,7 @@ package struct Negotiation: Sendable {
 
   /// The error to report for a call that has failed. An older node refuses a write by its own records even without a majority.
   package func reported(_ error: RPCError) -> RPCError {
-    guard lacksMajority, let cause = error.cause, FailureCode(cause.code)?.dependsOnRecords == true else {
+    guard standsIn, lacksMajority, let cause = error.cause, FailureCode(cause.code)?.dependsOnRecords == true else {
       return error
     }
     let text = "Nothing was stored: the node has no majority, and its own records refuse the write (\(cause.message))"

@@ -30,7 +30,8 @@ struct HTTPCallOptions: Sendable {
       case _ where wait == .signed: .settled
       // A state that the client names does not change.
       case .readingRecords: named ?? (query.option("at") == nil ? defaults.consistency : .local)
-      case .writingRecords: named ?? (wait ?? defaults.wait).consistency
+      // A client may send its choice for reads with every request. The node refuses the other levels for a write.
+      case .writingRecords: named == .signed || named == .fresh ? .fresh : (wait ?? defaults.wait).consistency
       case .other: named.flatMap { $0 == .current ? nil : $0 } ?? .local
       }
     guard let key = request.fields["Idempotency-Key"]?.filter({ $0 != "\"" }) else {

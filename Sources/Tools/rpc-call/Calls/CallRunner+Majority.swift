@@ -14,7 +14,12 @@ extension CallRunner {
   // MARK: Choosing a server
 
   /// Whether writes must wait until the server has shown that it has a majority, or that no other server has one.
-  var awaitsTerms: Bool { options.isCareful && !choice.allowsWrites(on: link.number, at: now) }
+  ///
+  /// An older node judges the rows of a batch by its own state, and cannot say whether that state is current.
+  var awaitsTerms: Bool {
+    (options.isCareful || options.standsIn && settings.isStream && kind.effect != .reads)
+      && !choice.allowsWrites(on: link.number, at: now)
+  }
 
   func askForTerms(on client: RPCClient) {
     guard awaitsTerms, terms?.connection != link.number, failoverReason == nil, window.hasUnsent else { return }
@@ -35,7 +40,7 @@ extension CallRunner {
     do throws(RPCError) {
       let marked = try negotiation.marked(answer.get())
       hasMajority = marked.standing == .final
-      if !window.hasSentAny, WriteTerms(marked.reply).allowsIDs { settings.once?.isActive = true }
+      if !hasSentCalls, WriteTerms(marked.reply).allowsIDs { settings.once?.isActive = true }
     } catch {
       // The end of the connection is a separate event.
       if error.isLostConnection { return terms = (link.number, negotiation) }
@@ -49,12 +54,13 @@ extension CallRunner {
       // A server that refuses the question answers for the write itself.
       hasMajority = CallFailure(error).status != .temporary
     }
+    if settings.isStream { options.lacksMajority = !hasMajority }
     if hasMajority { choice.noteMajority(on: link.number, at: now) } else { _ = staysWithoutMajority() }
   }
 
   /// Takes the news that the server has no majority. Begins to fail over, unless all other servers were tried.
   private func staysWithoutMajority() -> Bool {
-    if !settings.failsOver || choice.settles(for: link.server.key, on: link.number, at: now) { return true }
+    if choice.settles(for: link.server.key, on: link.number, at: now) { return true }
     failoverReason = .lacksMajority
     return false
   }

@@ -44,13 +44,15 @@ final class CallRunner {
   var stored = StoredWrites()
   var pending = PendingOutcomes()
   var choice: ServerChoice
+  /// Whether a call of this run was sent. From then on, it is too late to give ids to the calls.
+  private(set) var hasSentCalls = false
   /// The question for the server's ``WriteTerms`` that is in flight.
   var terms: (connection: Int, negotiation: Negotiation)?
   private var input: Deque<(request: CallRequest, weight: Int)> = []
   /// How the input has ended; nil while more may come.
   private var inputEnd: Result<Void, ToolError>?
   private(set) var kind = CallKind("")
-  private(set) var options = RunOptions(question: CallKind(""))
+  var options = RunOptions(question: CallKind(""))
   /// Whether the calls are, or prepare, writes that wait for signatures. They wait for a majority as long as the time allows.
   private(set) var awaitsMajority = false
   /// The error for which the runner is about to fail over. Until then it sends no new calls, and collects the answers
@@ -66,7 +68,7 @@ final class CallRunner {
   init(_ settings: CallSettings) throws {
     self.settings = settings
     loop = try TransportLoop.main
-    (link, choice) = (ServerLink(settings), ServerChoice(serverCount: settings.servers.count))
+    (link, choice) = (ServerLink(settings), ServerChoice(serverCount: settings.failsOver ? settings.servers.count : 1))
   }
 
   var rest: Rest {
@@ -121,7 +123,7 @@ final class CallRunner {
     onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
     onStart: () -> Void = {}, take: ([Answered]) throws -> Void
   ) throws {
-    (self.kind, inputEnd) = (kind, nil)
+    (self.kind, inputEnd, hasSentCalls) = (kind, nil, false)
     options = isQuestion ? RunOptions(question: kind) : RunOptions(settings, kind, load: load)
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
@@ -203,7 +205,9 @@ final class CallRunner {
 
   private func noteSent(_ batch: CallWindow.Batch) {
     window.sent(batch)
-    if !batch.numbers.isEmpty { options.load?.noteCalls(to: link.server) }
+    guard !batch.numbers.isEmpty else { return }
+    hasSentCalls = true
+    options.load?.noteCalls(to: link.server)
   }
 
   /// The calls to send now. Writes wait until those that another server has stored are signed, or they could overtake them.
@@ -218,7 +222,7 @@ final class CallRunner {
 
   private var sender: CallSender {
     CallSender(
-      method: kind.method, options: options.sent, sendsIDs: options.countsOnce,
+      method: options.sentMethod, options: options.sent, sendsIDs: options.countsOnce,
       attemptMilliseconds: settings.attemptMilliseconds,
       asksForStatus: options.asksForSignatures,
       asksForExpectation: options.asksForExpectation, load: options.load?.name,

@@ -47,7 +47,6 @@ struct CallWindow {
   var count: Int { slots.count }
   var firstRequest: CallRequest? { slots.first?.request }
   var areAllRepeatable: Bool { unrepeatableEnd <= first }
-  var hasSentAny: Bool { sentEnd > 0 }
   var hasUnsent: Bool { slots.dropFirst(nextToSend - first).contains(where: \.isOpen) }
   var hasUnanswered: Bool { unansweredCount > 0 }
   var deadline: UInt64? { hasUnanswered ? slots.first { $0.result == nil }?.deadline : nil }

@@ -46,6 +46,11 @@ struct RunOptions {
   /// The options to send, apart from ids.
   var sent: CallOptions { negotiation.options }
   var consistency: Consistency { sent.consistency }
+  var sentMethod: String { negotiation.sentMethod }
+  var lacksMajority: Bool {
+    get { negotiation.lacksMajority }
+    set { negotiation.lacksMajority = newValue }
+  }
   var standsIn: Bool { negotiation.standsIn }
   /// Whether each reply has a standing. That of a JavaScript server has none.
   var marksReplies: Bool { isCurrent && sent.isStated }

@@ -54,7 +54,9 @@ extension MethodCoding {
         (failure.code, failure.message) = (own.code.rawValue, own.text)
       }
       return .failure(failure)
-    case .success(let reply) where call.request.asksForRecords && call.request.ticket == nil && Decision(reply) == nil:
+    // A write whose outcome is open has no reply yet.
+    case .success where kind.effect != .reads && call.request.isUndecided: return .success(.none)
+    case .success(let reply) where call.request.asksForRecords && Decision(reply) == nil:
       return .failure(.noRecords)
     case .success(let reply): return Result { () throws(CallFailure) in try answer(reply, keyText: keyText) }
     }

@@ -57,9 +57,7 @@ import Transport
     let client = try await RegistryClient.connect(to: try #require(PeerAddress(server.name)), keyPair: Tester.keyPair)
     let record: JSON = ["name": "a", "type": "text", "driveKey": .string(String(repeating: "0", count: 64))]
     let write: JSON = ["changes": [["put": "entry", "record": record, "ifAbsent": true]]]
-    let ticket = try await client.call("write", json: write)
-    #expect(ticket["writer"]?.string != nil)
-    try await client.waitUntilSigned(ticket)
+    #expect(try await client.call("write", json: write).isNull)
     #expect(try await client.call("list-entry")["records"]?[0]?["name"]?.string == "a")
     let error = await #expect(throws: RPCError.self) { try await client.call("write", json: write) }
     #expect(error?.cause?.code == "CONDITION_FAILED")

@@ -138,7 +138,9 @@ import Transport
     let cluster = try await Cluster.make()
     let count = kills * 60
     let servers = cluster.nodes.flatMap { ["--server", $0.name] }
-    let caller = try rpcCommand(servers + ["--retries", "100", "--timeout", "1000s", "--batch", "put-entry"]).start()
+    // A plain registry gets no ids by default, and without them a write is not sent again.
+    let caller = try rpcCommand(servers + ["--once", "--retries", "100", "--timeout", "1000s", "--batch", "put-entry"])
+      .start()
     let key = String(repeating: "ab", count: 32)
     for kill in 0..<kills {
       let lines = (kill * 60..<kill * 60 + 60).map { "{\"name\":\"e\($0)\",\"driveKey\":\"\(key)\",\"type\":\"t\"}\n" }

@@ -126,7 +126,8 @@ import Testing
     for round in 1...40 {
       let dying = try RpcServer("seed=2", "die=1000")
       let result = try rpcCall(
-        ["--server", dying.name, "--server", live.name, "--batch", "put-entry"], input: Array(entries(0..<3000).utf8))
+        ["--server", dying.name, "--server", live.name, "--wait", "stored", "--batch", "put-entry"],
+        input: Array(entries(0..<3000).utf8))
       #expect(result.status == 0, "\(result.messages)")
       let lines = try result.lines.map { try JSON(parsing: Array($0.utf8)) }
       #expect(lines.map { $0["name"]?.string } == (0..<3000).map { "model \($0)" })

@@ -38,7 +38,8 @@ import Testing
     // The lock is released when the process ends, which takes a moment.
     _ = try first.process.finish()
     let result = try caller.finish(input: lines(300..<5000))
-    #expect(result.status == 3, "\(result.messages)")
+    // The status is 4 if writes were in flight, since their fate is unknown.
+    #expect([3, 4].contains(result.status), "\(result.messages)")
     let acks = result.lines.filter { $0.contains("\"ok\":true") }
     #expect(acks.count >= 20)
     let second = try Node(store)

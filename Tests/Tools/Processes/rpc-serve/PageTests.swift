@@ -102,7 +102,7 @@ import Testing
       const send = fetch
       const isMarked = () => /No majority has confirmed/.test($('alarm').textContent)
       fetch = (url, how) =>
-        send(url, how).then((reply) => url.includes('/entries?') ? new Response(reply.body, { status: 203 }) : reply)
+        send(url, how).then((reply) => url.includes('/entry?') ? new Response(reply.body, { status: 203 }) : reply)
       noteChange(); await until(isMarked)
       fetch = send; await until(() => !isMarked())
       return 'cleared'

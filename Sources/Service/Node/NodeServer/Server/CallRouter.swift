@@ -43,9 +43,9 @@ final class CallRouter: RPCService, @unchecked Sendable {
     if let monitor = host.monitor, monitor.cluster.isProbe(call) { return monitor.answer(call) }
     let method = NodeMethod(rawValue: call.request.method)
     guard isOfStore || call.isRelayed || host.gate.admits(call.peer.publicKey, calling: method) else {
-      if RegistryService.Call(call, CallDefaults()).writes {
+      if case let asked = RegistryService.Call(call, CallDefaults()), asked.writes {
         AuditLine(
-          nil, key: call.peer.publicKey, String(call.request.method.prefix(200)),
+          nil, key: call.peer.publicKey, String(asked.method.prefix(200)),
           result: FailureCode.notAuthorized.rawValue
         )
         .leave(in: host.directory)

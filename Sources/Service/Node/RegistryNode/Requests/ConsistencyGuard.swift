@@ -181,7 +181,10 @@ struct ConsistencyGuard {
       return (state.shown, state.standing) = (.local, .final)
     }
     // The first attempt fixes the writes to wait for. A node that was removed gets no more signatures, and so waits for none.
-    let isSigned = call.method == NodeMethod.writeTerms.rawValue || (try? state.isSigned(by: service.node)) != false
+    let view = try service.node.base.view(RegistryView.name)
+    let isSigned =
+      view.signedLength >= view.length || call.method == NodeMethod.writeTerms.rawValue
+      || (try? state.isSigned(by: service.node)) != false
     let isConfirmed = try confirm()
     if isConfirmed, !isSigned, !exchange(&state.hasAwaitedLastingState, with: true) { throw Wait.lastingState }
     (state.shown, state.standing) = isConfirmed && isSigned ? (.signed, .final) : (.local, .unconfirmed)

@@ -12,8 +12,8 @@ extension WriteBatch {
     try flush()
     let answer = try answer(of: program, request)
     switch answer {
-    // The refusal of a call with an id goes into the log, too.
-    case .failure(let refusal) where !countsOnce || refusal.isFailure: throw refusal
+    // The refusal of a call with an id, or of one that must be stored, goes into the log, too.
+    case .failure(let refusal) where !(countsOnce || mustStore) || refusal.isFailure: throw refusal
     case .failure: break
     case .success(let answer): try checkKeys(answer.changes)
     }
