@@ -125,6 +125,8 @@ final class CallRunner {
   ) throws {
     (self.kind, inputEnd, hasSentCalls) = (kind, nil, false)
     options = isQuestion ? RunOptions(question: kind) : RunOptions(settings, kind, load: load)
+    // An earlier read may have shown a majority, but only the terms tell whether writes may have ids.
+    if options.isCareful { choice.forget() }
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []

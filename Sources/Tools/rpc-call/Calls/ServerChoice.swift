@@ -31,6 +31,9 @@ struct ServerChoice {
   /// Notes that the server has accepted a write without a majority.
   mutating func noteAcceptance() { if chosen?.hasMajority == true { chosen = nil } }
 
+  /// Has the next write wait for the server's terms, whatever earlier calls have shown.
+  mutating func forget() { chosen = nil }
+
   mutating func noteFailure(of server: Fixed32) { search.noteTried(server) }
 
   /// Whether to use a server that has just shown that it has no majority.
