@@ -249,7 +249,7 @@ let package = Package(
         "RegistryClient", "RegistryNode", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     library("Tools/Shared/SchemaToolKit", ["JSON", "Hyperschema", "ToolKit", argumentParser]),
-    library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser]),
+    library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser, deque]),
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
     library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
     library(

@@ -69,7 +69,14 @@ struct JSONParser {
     case UInt8(ascii: "f"): return try literal("false", .bool(false))
     case UInt8(ascii: "n"): return try literal("null", .null)
     case let byte? where byte == UInt8(ascii: "-") || (0x30...0x39).contains(byte): return try number()
-    default: throw failure("expected a value")
+    default: throw nonNumber() ?? failure("expected a value")
+    }
+  }
+
+  /// Python writes these words for floats that JSON lacks.
+  private func nonNumber() -> JSONError? {
+    ["NaN", "Infinity"].first { bytes[position...].starts(with: $0.utf8) }.map {
+      failure("\($0) is not allowed in JSON; write null for a missing number")
     }
   }
 
@@ -159,6 +166,6 @@ struct JSONParser {
   mutating func digits() throws(JSONError) {
     let start = position
     while let byte = current, (0x30...0x39).contains(byte) { position += 1 }
-    guard position > start else { throw failure("expected a digit") }
+    guard position > start else { throw nonNumber() ?? failure("expected a digit") }
   }
 }

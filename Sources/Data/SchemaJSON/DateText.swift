@@ -1,3 +1,5 @@
+package import JSON
+
 /// Dates as in ISO 8601, and as tables have them. A time without a zone is in UTC.
 package enum DateText {
   private static let day: Int64 = 86_400_000
@@ -54,6 +56,22 @@ package enum DateText {
   /// Whether someone who types these digits means 2015 or 20150101, and not the first hours of 1970.
   package static func looksLikeYear(_ text: String) -> Bool {
     [4, 6, 8].contains(text.utf8.count) && ["18", "19", "20"].contains(text.prefix(2)) && UInt(text) != nil
+  }
+
+  /// Refuses a number that more likely counts seconds, a spreadsheet's days, or years. As milliseconds, such a number is a time
+  /// within four months of 1970-01-01. Whole quarters of an hour pass, since real days of that time begin at such numbers.
+  package static func requireMilliseconds(_ number: Int64) throws(FormError) {
+    let isSmall = 10_000..<10_000_000_000 ~= number.magnitude && !number.isMultiple(of: 900_000)
+    guard isSmall || 1_800..<2_100 ~= number else { return }
+    let seconds = number.magnitude < 100_000_000 ? "" : ", or as seconds \(text(number * 1_000) ?? "")"
+    throw FormError(
+      "a number in a date counts milliseconds, so \(number) is \(text(number) ?? "")\(seconds); "
+        + "write the date as text, like 2012-01-31")
+  }
+
+  /// A time as requests take it: milliseconds, unless those would be refused.
+  package static func request(for time: Int64) -> JSON {
+    (try? requireMilliseconds(time)) == nil ? .string(text(time) ?? "") : .integer(time)
   }
 
   /// The shortest text that gives this time again; nil outside the years 0 to 9999.

@@ -88,7 +88,7 @@ extension HcDrive: ToolHelp {
       hc-drive trash --empty acme/tiny
     """,
     "undelete": """
-    Restore a model that was deleted by mistake over HTTP or with rpc-call:
+    Restore a model that was deleted by mistake:
       hc-drive undelete acme/tiny
     """,
     "create": """

@@ -133,9 +133,11 @@ struct AppendCommand: ParsableCommand {
 
   private func partlyDone(_ error: any ToolErrorConvertible, _ count: UInt64) -> PartlyDone {
     let passed = skip > 0 ? ", after skipping \(skip)" : ""
+    // A stream with a gap or a truncation would be refused again.
+    let isRepeatable = !stream || ![.usage, .refused].contains(error.toolError.status)
     return PartlyDone(
       error, done: "only \(counted(count, "record was", "records were")) appended to the log \(log.text)\(passed)",
-      next: "to append the rest, give the same input again with --skip \(skip + count)")
+      next: isRepeatable ? "to append the rest, give the same input again with --skip \(skip + count)" : nil)
   }
 }
 

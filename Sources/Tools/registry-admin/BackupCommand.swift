@@ -25,7 +25,7 @@ struct BackupCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Overwrite an existing backup even if it has records, models or programs that the new one lacks.")
+    help: "Accept a backup that lacks something, that replaces a fuller one, or whose folder has lost its disk.")
   var isForced = false
 
   @Option(
@@ -68,9 +68,7 @@ struct BackupCommand: ParsableCommand {
       throw ValidationError("--discontinue makes no backup, so it takes no file and no other backup options.")
     }
     if target == nil, repository == nil { throw ValidationError("Missing expected argument '<file>'") }
-    if repository != nil, target != nil || isForced {
-      throw ValidationError("--repository cannot be combined with a file or --force.")
-    }
+    if repository != nil, target != nil { throw ValidationError("--repository cannot be combined with a file.") }
     if repository == nil, keptAge != nil || scrubs {
       throw ValidationError("\(scrubs ? "--scrub" : "--keep-within") needs --repository.")
     }

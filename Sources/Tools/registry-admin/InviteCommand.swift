@@ -19,7 +19,8 @@ struct InviteCommand: AuditedCommand {
 
   @Option(
     name: .customLong("expires"),
-    help: ArgumentHelp("How long the invitation is valid (default: 1d).", valueName: "time"))
+    help: ArgumentHelp("How long the invitation is valid (default: 1d).", valueName: "time"),
+    transform: DurationArgument.age)
   var lifetime: DurationArgument?
 
   @Flag(name: .customLong("no-vote"), help: "Invite the new node as a plain writer, which does not vote.")
@@ -56,7 +57,6 @@ struct InviteCommand: AuditedCommand {
   }
 
   private func invite(_ store: Corestore, to output: Output) throws {
-    if let text = lifetime?.doubt(asAgeOf: "--expires") { Messages.warning(text) }
     let directory = try location.resolve().path
     guard let live = LiveStatus.ask(directory: directory).status else {
       throw ToolError(

@@ -16,7 +16,7 @@ struct SchemaAddCommand: AuditedCommand {
   var isDryRun: Bool { options.isDryRun }
 
   func perform() throws {
-    let (job, survey) = (try SchemaJob(options), try table.survey())
+    let (job, survey) = (try SchemaJob(options), try table.survey(isForced: options.isForced))
     guard survey.undecided.isEmpty else {
       throw ToolError(
         .usage,

@@ -66,7 +66,7 @@ struct SchemaDropCommand: AuditedCommand {
         try node.base.refresh()
         return try self.plan(at: node)
       }
-      if plan.change.operation != nil { try store.read { try warnOfSilentMembers(at: node, live, plan) } }
+      if plan.change.operation != nil { try store.read { try refuseSilentMembers(at: node, live, plan) } }
       guard !isDryRun else { return try report(plan, steps: 0, lastLength: nil) }
       if let operation = plan.change.operation {
         try confirmation.ask("delete \(plan.text) on all nodes")
@@ -119,19 +119,23 @@ struct SchemaDropCommand: AuditedCommand {
   }
 
   /// A site that is cut off goes on taking writes, which neither an export nor the drop's condition has seen.
-  private func warnOfSilentMembers(at node: RegistryNode, _ live: LiveStatus?, _ plan: Plan) throws {
+  private func refuseSilentMembers(at node: RegistryNode, _ live: LiveStatus?, _ plan: Plan) throws {
     let nodes = try KnownNodes(node, live)
     let silent = try node.members().filter { !$0.member.isRemoved }.map(\.key).filter {
       nodes.presence($0) == .silent || nodes.presence($0) == .checking
     }
-    for key in silent {
-      Messages.warning(
-        "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): any "
-          + "writes to the collection \(plan.name) that this member has not sent yet will be refused")
+    let texts = silent.map { key in
+      "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): any "
+        + "writes to the collection \(plan.name) that this member has not sent yet would be refused"
     }
-    if !silent.isEmpty {
-      Messages.hint("once a silent member is back, \(here: "ab-linearize conflicts") lists its refused writes")
+    guard let first = texts.first else { return }
+    guard options.isForced else {
+      throw ToolError(
+        .refused, "the collection was not dropped, because " + first,
+        hint: "bring the member back or remove it; --force drops the collection anyway")
     }
+    texts.forEach(Messages.warning)
+    Messages.hint("once a silent member is back, \(here: "ab-linearize conflicts") lists its refused writes")
   }
 
   private func state(at text: String, _ node: RegistryNode) throws -> DatabaseView {

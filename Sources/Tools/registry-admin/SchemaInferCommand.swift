@@ -7,9 +7,12 @@ struct SchemaInferCommand: ParsableCommand {
 
   @OptionGroup var table: TableOptions
 
+  @Flag(name: .customLong("force"), help: "Take the table even if its header looks like data.")
+  var isForced = false
+
   func run() throws {
     let output = Output.standard()
-    try output.line(DescriptionFile.text(table.describe(table.survey())))
+    try output.line(DescriptionFile.text(table.describe(table.survey(isForced: isForced))))
     try output.flush()
   }
 }

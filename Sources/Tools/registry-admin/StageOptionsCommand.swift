@@ -16,7 +16,7 @@ struct StageOptionsCommand: ParsableCommand {
 
   private static let ofInit: Set = [
     "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--public", "--system", "--hex",
-    "--no-create",
+    "--no-create", "--needs-init",
   ]
 
   func run() throws {
@@ -33,7 +33,7 @@ struct StageOptionsCommand: ParsableCommand {
     }
     if stage == "check" {
       taken += RunCommand.plan(
-        joins: words.contains { $0.hasPrefix("--join") || $0 == "--no-create" },
+        joins: words.contains { $0.hasPrefix("--join") || ["--no-create", "--needs-init"].contains($0) },
         starts: !words.contains("--check") && !words.contains("--version"))
     }
     if stage == "init", let option = RunCommand.optionForStrangers(among: words) {

@@ -80,7 +80,8 @@ struct RPCServe: ToolCommand {
 
   @Option(
     name: .customLong("trash"),
-    help: ArgumentHelp("How long models deleted by callers stay in the trash (default: 7d).", valueName: "time"))
+    help: ArgumentHelp("How long models deleted by callers stay in the trash (default: 7d).", valueName: "time"),
+    transform: DurationArgument.ageOrZero)
   var trashTime: DurationArgument?
 
   @Option(
@@ -171,7 +172,7 @@ struct RPCServe: ToolCommand {
     let upstream = try fetching.settings(hasHub: http.isServed && node.sharesDrives)
     let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
     let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
-    if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : warnOfMissingUnits(reporter) }
+    if checksOnly { return precedesStart ? try tryFirstStart(clusterAddresses) : () }
     for address in addresses { try address.checkPlace() }
     var configuration = try node.configuration(stage: callsOnly ? .calls : nil, tokenFile: http.tokenFile)
     voting.apply(to: &configuration.driver)
@@ -199,7 +200,6 @@ struct RPCServe: ToolCommand {
           + "limit on open files; `ulimit -n` raises that limit")
     }
     var daemon = try Daemon(reporter)
-    warnOfMissingUnits(reporter)
     let path = keyFile == nil ? try location.resolve().path : nil
     let host = try path.map { path in
       let store = try location.openNode()

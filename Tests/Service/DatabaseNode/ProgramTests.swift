@@ -151,6 +151,45 @@ import Transport
     await node.stop()
   }
 
+  @Test(arguments: [WriteWait.auto, .stored]) func aPlainPutKeepsTheFieldsThatItsTypeLacks(wait: WriteWait) async throws
+  {
+    struct Note: Encodable { var id: UInt, owner: String, note: String? }
+    let node = try await start()
+    let database = try await door(node, isClient: true)
+    let (items, olds) = (
+      try await database.collection("item", of: Item.self), try await database.collection("item", of: OldItem.self)
+    )
+    try await items.put(full)
+    try await olds.put(OldItem(id: 1, owner: "bob", note: nil, parts: [Label(label: "b")]), wait: wait)
+    var wanted = Item(id: 1, owner: "bob", count: 3, parts: [full.parts[1]], big: 9)
+    #expect(try await items.get(["id": 1]) == wanted)
+    try await database.write([.put(Note(id: 1, owner: "eve", note: "x"), in: "item")], wait: wait)
+    try await database.write([.put(Note(id: 1, owner: "cy", note: nil), in: "item")], wait: wait)
+    wanted.owner = "cy"
+    #expect(try await items.get(["id": 1]) == wanted)
+    let old = OldItem(id: 1, owner: "cy", note: nil, parts: [Label(label: "b")])
+    #expect(try await olds.put(old, returning: Item.self) == wanted)
+    await #expect(throws: RecordError.self) {
+      try await olds.put(OldItem(id: 1, owner: "cy", note: nil, parts: [Label(label: "z")]), wait: wait)
+    }
+    try await olds.put(OldItem(id: 2, owner: "new", note: nil, parts: []), wait: wait)
+    #expect(try await items.get(["id": 2]) == Item(id: 2, owner: "new"))
+    await node.stop()
+  }
+
+  @Test func aPlainPutLosesNoSumThatOthersAddMeanwhile() async throws {
+    let node = try await start()
+    let (items, olds) = (
+      try await node.collection("item", of: Item.self), try await node.collection("item", of: OldItem.self)
+    )
+    try await items.put(Item(id: 1, owner: "ann"))
+    let adding = Task { for _ in 1...30 { try await items.patch(["id": 1], add: ["count": 1]) } }
+    for round in 1...30 { try await olds.put(OldItem(id: 1, owner: "\(round)", note: nil, parts: [])) }
+    try await adding.value
+    #expect(try await items.get(["id": 1]) == Item(id: 1, owner: "30", count: 30))
+    await node.stop()
+  }
+
   private static let orders = """
     {"namespace": "s", "collections": [{"name": "order", "schema": "@s/order", "key": ["id"]}], "types": [
       {"name": "state", "enum": ["open", "paid"]},

@@ -18,6 +18,8 @@ package struct Backup {
 
   /// The options of the store's node, without secrets and commands, for the manifest.
   package var nodeOptions: [String]?
+  /// Whether the user accepts a backup that lacks something, or whose place is doubtful.
+  package var isForced = false
   let store: Corestore
   let directory: String
   let hasSecrets, allowsDamage: Bool
@@ -72,22 +74,38 @@ package struct Backup {
     try reader.read()
     guard let path else { return }
     let place = WorkPlace(store: directory, target: Folder.parent(of: path))
-    try Predecessor(path: path, place: place, store: store, reporter: reporter).requireNoLoss(by: file)
+    try Predecessor(path: path, place: place, store: store).requireNoLoss(by: file)
   }
 
-  /// Says what a finished file lacks, and what is wrong with its place.
+  /// Refuses a place where a file would not survive the store's disk, or would not keep its secrets.
+  package func requirePlace(forFile path: String) throws {
+    try requireOutsideStore(path)
+    guard !isForced else { return }
+    try BackupFolders(of: directory).requireDisk(ofFile: path)
+    try requirePrivacy(in: Folder.parent(of: path))
+  }
+
+  /// Says what a finished file lacks, and throws if a restore would miss that.
   ///
   /// - Parameter path: nil for a stream.
-  package func warn(of file: File, at path: String?) {
+  package func finish(_ file: File, at path: String?) throws {
+    var folders = BackupFolders(of: directory)
+    if let path { folders.noteDisk(ofFile: path) }
     file.findings.completeness?.warnOfBackup(reporter)
     if case let missing = file.findings.missingPrograms(in: file.manifest), !missing.isEmpty {
       reporter.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
       reporter.hint("a backup includes only regular files from \(directory)/programs, and skips links")
     }
     file.findings.warn(of: "backup", reporter)
-    guard let path else { return }
-    if let risk = risk(ofPlace: path) { reporter.warning(risk) }
-    warnOfExposure([path])
+    guard !isForced, !allowsDamage, let lack = file.findings.lack(of: file.manifest) ?? file.findings.lackOfDrives
+    else {
+      return
+    }
+    throw BackupFailure(
+      .temporary, "the backup was saved, but it lacks \(lack)",
+      hint:
+        "`registry-admin backup --repository DIR` fetches missing files from peers; --force accepts this backup as it is"
+    )
   }
 
   // MARK: What files and snapshots share
@@ -152,26 +170,34 @@ package struct Backup {
     return labels
   }
 
-  func risk(ofPlace path: String) -> String? {
+  package func requireOutsideStore(_ path: String) throws {
     guard let place = Folder.resolved(path) ?? Folder.resolved(Folder.parent(of: path)),
       let own = Folder.resolved(directory), (place + "/").hasPrefix(own + "/")
-    else { return nil }
-    return "\(path) is inside the store, so the backup would be lost together with the store"
+    else { return }
+    let name = path.hasPrefix("/proc/") ? place : path
+    throw BackupFailure(
+      .usage, "\(name) is inside the store, so the backup would be lost together with the store",
+      hint: "choose a folder on another disk")
   }
 
-  /// - Parameter paths: the backup, after those of its folders that could keep others out.
-  func warnOfExposure(_ paths: [String]) {
-    func isOpen(_ path: String) -> Bool {
-      var status = stat()
-      return stat(path, &status) == 0 && status.st_mode & 0o044 != 0
+  /// Refuses to put secrets into a folder whose file system ignores permissions. Only a file of that system can show this.
+  func requirePrivacy(in folder: String) throws {
+    guard hasSecrets else { return }
+    var (template, status, outer) = (Array("\(folder)/.hypertools-XXXXXX".utf8CString), stat(), stat())
+    // The backup itself reports a folder that takes no file.
+    guard case let descriptor = mkstemp(&template), descriptor >= 0 else { return }
+    defer {
+      close(descriptor)
+      unlink(template)
     }
-    guard hasSecrets, let first = paths.first, paths.allSatisfy(isOpen) else { return }
-    reporter.warning(
-      "the file system of \(first) does not keep files private, so other "
-        + "users may be able to read the secrets in the backup")
-    reporter.hint(
-      "mount that file system so that only one user can read it (for "
-        + "example with umask=077), or back up without secrets")
+    guard fstat(descriptor, &status) == 0, stat(folder, &outer) == 0, status.st_mode & 0o044 != 0,
+      outer.st_mode & 0o011 != 0
+    else { return }
+    throw BackupFailure(
+      .refused,
+      "the file system of \(folder) does not keep files private, so other users could read the secrets in the backup",
+      hint: "mount that file system so that only one user can read it (for example with umask=077), "
+        + "back up without secrets, or pass --force")
   }
 }
 

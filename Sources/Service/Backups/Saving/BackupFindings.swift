@@ -45,6 +45,9 @@ package struct BackupFindings {
     return missingPrograms(in: manifest).first.map { "the program \($0)" }
   }
 
+  /// The same for entries without versions. A snapshot that lacks only these can still be restored.
+  var lackOfDrives: String? { lackingDrives.first.map { "files of \($0)" } }
+
   /// Warns of what even a complete backup can lack.
   ///
   /// - Parameter subject: `backup` or `snapshot`.

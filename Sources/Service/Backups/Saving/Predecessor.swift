@@ -9,7 +9,6 @@ struct Predecessor {
   let place: WorkPlace
   /// The one that is being backed up.
   let store: Corestore
-  let reporter: any BackupReporter
 
   /// Refuses a backup that lacks something which this one has, unless the registry has deleted that.
   func requireNoLoss(by new: Backup.File) throws {
@@ -39,10 +38,7 @@ struct Predecessor {
     if let name = programs.first(where: { old.programs.contains($0) && !new.programs.contains($0) }) {
       return "the program \(name)"
     }
-    if old.hasSecrets, !new.hasSecrets {
-      reporter.warning(
-        "the old backup \(path) contained secrets, but the new backup does not; pass --with-secrets to include them")
-    }
+    if old.hasSecrets, !new.hasSecrets { return "the secrets, which --with-secrets includes" }
     let lengths = Dictionary(new.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max)
     let drives = (try? store.read { try Completeness.lackingDrives(among: old.logs.map(\.key), in: store) }) ?? []
     // Most nights, the old one need not be unpacked.

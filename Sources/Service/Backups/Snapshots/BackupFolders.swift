@@ -1,11 +1,12 @@
 import ByteCoding
 package import Corestore
 import Glibc
+import HypercoreArchive
 import JSON
 import RegistryNode
 import SystemPackage
 
-/// The file `backup-folders` of a store: the folders that have had its snapshots. An empty mount point looks like a new
+/// The file `backup-folders` of a store: the folders that have had its backups. An empty mount point looks like a new
 /// folder, so only the store can remember that.
 struct BackupFolders {
   struct Entry {
@@ -44,6 +45,40 @@ struct BackupFolders {
     BackupNotice.leave(entries.lazy.compactMap { $0.value["notice"]?.string }.first, in: Folder.parent(of: path))
   }
 
+  /// Refuses a repository that has had snapshots, and now is missing, empty, or on the disk that holds its mount point.
+  func requireRepository(_ path: String) throws(BackupFailure) {
+    guard let entry = self[path] else { return }
+    try Self.requireDisk(entry, of: path)
+    let repository = try? Repository(path, .list) {}
+    guard (try? repository?.snapshots().isEmpty) != false else { return }
+    throw Self.refusal("\(path) held snapshots earlier, but has none now; its disk may not be mounted")
+  }
+
+  /// Refuses a file in a folder whose disk is no longer mounted.
+  func requireDisk(ofFile path: String) throws(BackupFailure) {
+    if let entry = self[Self.files(beside: path)] { try Self.requireDisk(entry, of: path) }
+  }
+
+  mutating func noteDisk(ofFile path: String) {
+    let (key, point) = (Self.files(beside: path), Self.mountPoint(of: Folder.parent(of: path)))
+    if point != self[key]?.mountPoint ?? "/" { save(Entry(mountPoint: point), of: key) }
+  }
+
+  /// The files of a folder share an entry, since their names often have the date.
+  private static func files(beside path: String) -> String { Folder.parent(of: path) + "/*" }
+
+  private static func requireDisk(_ entry: Entry, of path: String) throws(BackupFailure) {
+    let point = mountPoint(of: path)
+    guard entry.mountPoint != point, entry.mountPoint.hasPrefix(point == "/" ? point : point + "/") else { return }
+    throw refusal("no disk is mounted at \(entry.mountPoint) any more, so \(path) would be on the disk below it")
+  }
+
+  private static func refusal(_ text: String) -> BackupFailure {
+    BackupFailure(
+      .localIO, "no backup was made: " + text,
+      hint: "mount the missing disk; to begin anew in this place, run `registry-admin backup` once with --force")
+  }
+
   func forget() { unlink(path) }
 
   static func mountPoint(of folder: String) -> String {
@@ -51,7 +86,9 @@ struct BackupFolders {
       var status = stat()
       return stat(path, &status) == 0 ? status.st_dev : nil
     }
-    var point = Folder.resolved(folder) ?? "/"
+    var path = Folder.absolute(folder)
+    while Folder.resolved(path) == nil, path != "/" { path = Folder.parent(of: path) }
+    var point = Folder.resolved(path) ?? "/"
     while point != "/", device(Folder.parent(of: point)) == device(point) { point = Folder.parent(of: point) }
     return point
   }

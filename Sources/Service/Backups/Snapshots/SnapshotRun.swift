@@ -14,19 +14,20 @@ package final class SnapshotRun {
   private let thinned: Result<Thinning, any Error>?
   private let draft: SnapshotMaker.Outcome
   private let directory: String
+  private let isForced: Bool
 
   /// - Parameters:
   ///   - age: how long to keep snapshots, in milliseconds; nil to keep all.
   ///   - scrubs: whether to read a part of the folder back first, so that this snapshot replaces what is damaged.
   package init(_ backup: Backup, into path: String, keeping age: UInt64?, scrubs: Bool) throws {
-    if let risk = backup.risk(ofPlace: path) {
-      throw BackupFailure(.usage, risk, hint: "choose a folder on another disk")
-    }
+    try backup.requireOutsideStore(path)
     let (reporter, directory) = (backup.reporter, backup.directory)
-    let repository = try Self.blaming(path, backup) { try Repository(path, .create, reporter) }
     var folders = BackupFolders(of: directory)
-    var entry = folders[path] ?? .init(mountPoint: "/")
-    entry.notice = try Self.checkMount(of: repository, &entry, wasUsed: folders[path] != nil, reporter)
+    if !backup.isForced { try folders.requireRepository(path) }
+    let repository = try Self.blaming(path, backup) { try Repository(path, .create, reporter) }
+    if !backup.isForced { try backup.requirePrivacy(in: path) }
+    var entry = BackupFolders.Entry(
+      mountPoint: BackupFolders.mountPoint(of: path), scrubEnd: folders[path]?.scrubEnd ?? "")
     if scrubs {
       let check = try RepositoryCheck(repository, part: .init(after: entry.scrubEnd))
       entry.scrubEnd = check.end
@@ -46,7 +47,7 @@ package final class SnapshotRun {
         return try maker.make()
       }
     }
-    self.directory = directory
+    (self.directory, isForced) = (directory, backup.isForced)
     (snapshot, added) = (draft.snapshot, maker.added)
     draft.findings.warn(of: "snapshot", reporter)
     let lacksDrives = !draft.findings.lackingDrives.isEmpty
@@ -54,7 +55,6 @@ package final class SnapshotRun {
       reporter.warning(
         "no old snapshots were deleted, because they may hold the last copy of files that the new snapshot is missing")
     }
-    backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
       let text =
         "this node's database is new, but the repository \(Folder.absolute(path)) "
@@ -92,8 +92,9 @@ package final class SnapshotRun {
   /// Throws if the snapshot is incomplete, or the thinning has failed.
   package func requireSuccess() throws {
     try thinned?.get().requireSuccess()
-    guard let flaw = snapshot.flaw else { return }
-    let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
+    let drives = isForced ? nil : draft.findings.lackOfDrives
+    guard let flaw = snapshot.flaw ?? drives.map({ "lacks " + $0 }) else { return }
+    let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false || drives != nil
     let remedy =
       Room.isTight(directory)
       ? "free some space in \(directory): the node must download the missing "
@@ -102,31 +103,6 @@ package final class SnapshotRun {
     throw BackupFailure(
       draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) was saved, but it \(flaw)",
       hints: lacksFiles ? [remedy] : [])
-  }
-
-  /// Warns if the folder may be the empty place of a disk that is not mounted.
-  ///
-  /// - Returns: the warning, if it holds until the disk is back.
-  private static func checkMount(
-    of repository: Repository, _ entry: inout BackupFolders.Entry, wasUsed: Bool, _ reporter: any BackupReporter
-  ) throws -> String? {
-    let (path, point) = (repository.path, BackupFolders.mountPoint(of: repository.path))
-    guard entry.mountPoint.hasPrefix(point == "/" ? point : point + "/"), entry.mountPoint != point else {
-      entry.mountPoint = point
-      if wasUsed, try repository.snapshots().isEmpty {
-        reporter.warning("the disk of \(path) may not be mounted: the folder held snapshots earlier, but has none now")
-      }
-      return nil
-    }
-    let text =
-      "no disk is mounted at \(entry.mountPoint) any more, so the snapshots in "
-      + "\(path) are now written to the disk that holds the mount point"
-    let remedy =
-      "mount the missing disk; if that disk is gone for good, run "
-      + "`registry-admin backup --discontinue`, and back up again"
-    reporter.warning(text)
-    reporter.hint(QuotedCommand.aimingAll(in: remedy, at: .here))
-    return text + ": " + remedy
   }
 
   /// Whether more room in the repository would help. It is also the last place for the temporary copy.

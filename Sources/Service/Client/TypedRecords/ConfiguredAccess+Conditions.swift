@@ -4,52 +4,82 @@ import ProtomuxRPC
 import RegistryCalls
 import RegistryClient
 
-/// A node compares whole records, and a program's type may lack fields. So its writes with conditions begin with a read.
+/// A node replaces and compares whole records, and a program's type may lack fields. So such writes begin with a read.
 extension ConfiguredAccess {
-  func commit(_ changes: [RecordChange], _ wait: WriteWait) async throws -> JSON {
-    let method = NodeMethod.write.rawValue
-    let (definition, asked) = try await withDefinition(wait) { ($0, try RecordChange.json(changes, in: $0)) }
-    let keys: [(index: Int, method: String, key: JSON)] = changes.enumerated().compactMap { index, change in
-      guard let collection = definition.collection(change.collection),
-        let key = asked["changes"]?[index]?["ifUnchanged"].flatMap({ try? collection.key(in: $0) })
-      else { return nil }
-      return (index, DatabaseMethod.get(collection).name, key)
-    }
-    guard !keys.isEmpty else { return try await send(method, asked, wait) }
-    func request(_ consistency: Consistency) async throws -> (json: JSON, holds: Bool) {
-      let stored: [Int: JSON] = try await withThrowingTaskGroup(of: (Int, JSON).self) { group in
-        for (index, method, key) in keys {
-          group.addTask { (index, try await readEvenIfUnconfirmed(method, key, consistency)) }
+  /// - Parameter form: how to send the changes.
+  func commit(_ changes: [RecordChange], _ wait: WriteWait, as form: CommitForm = .write) async throws -> JSON {
+    let (definition, items, keys) = try await withDefinition(wait) { definition in
+      (
+        definition, try changes.map { try $0.json(in: definition, stored: .none) },
+        try changes.enumerated().compactMap { index, change in try change.keyToRead(in: definition).map { (index, $0) }
         }
-        return try await group.reduce(into: [:]) { $0[$1.0] = $1.1.isNull ? nil : $1.1 }
+      )
+    }
+    let asked = form.call(items)
+    guard !keys.isEmpty else { return try await send(asked.method, asked.request, wait) }
+    // A caller that does not wait would not learn of a failed condition. A registry may have followers that know no conditions.
+    func isGuarded(_ change: RecordChange) -> Bool {
+      wait != .stored && definition.collection(change.collection)?.isEntries == false
+    }
+    func request(_ consistency: Consistency) async throws -> (items: [JSON], holds: Bool) {
+      let stored: [Int: JSON] = try await withThrowingTaskGroup(of: (Int, JSON).self) { group in
+        for (index, key) in keys {
+          let name = definition.collection(changes[index].collection)?.name ?? ""
+          group.addTask { (index, try await readEvenIfUnconfirmed("get-\(name)", key, consistency)) }
+        }
+        return try await group.reduce(into: [:]) { $0[$1.0] = .some($1.1) }
       }
-      let json = try RecordChange.json(changes, in: definition, stored: stored)
-      let holds = keys.allSatisfy { index, _, _ in
-        guard let collection = definition.collection(changes[index].collection), let found = stored[index],
-          let wanted = json["changes"]?[index]?["ifUnchanged"]
-        else { return false }
-        return wanted == found
-          || (try? collection.bytes(collection.record(wanted)) == collection.bytes(collection.record(found))) == true
+      var (items, holds) = (items, true)
+      for (index, found) in stored {
+        let change = changes[index]
+        guard change.hasCondition, let collection = definition.collection(change.collection) else {
+          items[index] = try change.json(in: definition, keeping: found, isGuarded: isGuarded(change))
+          continue
+        }
+        items[index] = try change.json(in: definition, stored: found.isNull ? .none : .some(found))
+        let wanted = items[index]["ifUnchanged"] ?? .null
+        let isEqual = try? collection.bytes(collection.record(wanted)) == collection.bytes(collection.record(found))
+        if wanted != found, isEqual != true { holds = false }
       }
-      return (json, holds)
+      return (items, holds)
     }
     if let key = options.once?.key {
       // The first outcome stays, so there is only one attempt.
       var access = self
       access.options.resolvedID =
-        (try? WriteKey(key).id(of: .changes(definition.changes(asked, .blank))))
-        ?? WriteID(key: Array(key.utf8), method: method, request: asked.utf8())
-      return try await access.send(method, request(wait.consistency).json, asked: asked, wait)
+        (try? WriteKey(key).id(of: .changes(definition.changes(["changes": .array(items)], .blank))))
+        ?? WriteID(key: Array(key.utf8), method: asked.method, request: asked.request.utf8())
+      let call = try await form.call(request(wait.consistency).items)
+      return try await access.send(call.method, call.request, asked: asked.request, wait)
     }
-    var next = try await request(.local)
+    // Without a condition, nothing would notice a stale read.
+    let isChecked = keys.allSatisfy { changes[$0.0].hasCondition || isGuarded(changes[$0.0]) }
+    var next = try await request(isChecked ? .local : wait.consistency)
     while true {
-      do { return try await send(method, next.json, wait) } catch let error as RPCError
+      let call = form.call(next.items)
+      do { return try await send(call.method, call.request, wait) } catch let error as RPCError
         where error.kind == .conditionFailed
       {
         // Only a field that the program lacks may have changed since the read.
         let failed = exchange(&next, with: try await request(.local))
-        guard next.holds, next.json != failed.json else { throw error }
+        guard next.holds, next.items != failed.items else { throw error }
       }
+    }
+  }
+
+  enum CommitForm {
+    case write
+    /// One put, which needs the method `write` only if it has a condition.
+    case put
+    case returningRecords
+
+    fileprivate func call(_ items: [JSON]) -> (method: String, request: JSON) {
+      if self == .put, items[0].object?.count == 2, let name = items[0]["put"]?.string {
+        return ("put-\(name)", items[0]["record"] ?? .null)
+      }
+      var request = JSONObject([("changes", .array(items))])
+      if self == .returningRecords { request[WrittenRecords.flag] = true }
+      return (NodeMethod.write.rawValue, .object(request))
     }
   }
 

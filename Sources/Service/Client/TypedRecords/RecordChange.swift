@@ -23,6 +23,7 @@ public struct RecordChange: Sendable {
   private let subject: Subject
   private let condition: Condition?
 
+  /// A put keeps the stored fields that the type of `record` lacks, except among the effects of an operation.
   public static func put(
     _ record: some Encodable & Sendable, in collection: String, if condition: Condition? = nil
   ) -> Self {
@@ -34,15 +35,46 @@ public struct RecordChange: Sendable {
   }
 
   /// The request of `write`, and the answer of a program.
-  ///
-  /// - Parameter stored: the whole records, by the positions of their changes.
-  package static func json(
-    _ changes: [RecordChange], in definition: Definition, stored: [Int: JSON] = [:]
-  ) throws -> JSON {
-    ["changes": .array(try changes.enumerated().map { try $1.json(in: definition, stored: stored[$0]) })]
+  package static func json(_ changes: [RecordChange], in definition: Definition) throws -> JSON {
+    ["changes": .array(try changes.map { try $0.json(in: definition, stored: .none) })]
   }
 
-  private func json(in definition: Definition, stored: JSON?) throws -> JSON {
+  /// The key of the stored record that the change needs: to compare it, or to keep the fields that the program's type lacks.
+  func keyToRead(in definition: Definition) throws -> JSON? {
+    guard let found = definition.collection(collection) else { return .none }
+    let shape = Shape(collection: collection, in: definition)
+    if let read = condition?.record { return try? found.key(in: shape.json(read)) }
+    guard condition == nil, case .put(let record) = subject, case let given = try RecordEncoder(record, as: shape),
+      given.lacksFields
+    else { return .none }
+    // A record whose key is generated replaces nothing.
+    return try? found.key(in: given.json)
+  }
+
+  var hasCondition: Bool { condition != nil }
+
+  /// A put without a condition, with the stored values that the program's type lacks.
+  ///
+  /// - Parameters:
+  ///   - stored: null if there is no record.
+  ///   - isGuarded: whether the put holds only while the record is the stored one.
+  func json(in definition: Definition, keeping stored: JSON, isGuarded: Bool) throws -> JSON {
+    guard case .put(let record) = subject else { return try json(in: definition, stored: .none) }
+    let shape = Shape(collection: collection, in: definition)
+    let given = try RecordEncoder(record, as: shape)
+    var whole = given.json
+    if !stored.isNull {
+      let present = (type(of: record) as? any Codable.Type).flatMap {
+        try? RecordEncoder(shape.value(stored, as: $0), as: shape)
+      }
+      whole = try present.map { try given.replacing($0, in: stored) } ?? given.keeping(stored)
+    }
+    var object = JSONObject([("put", .string(collection)), ("record", whole)])
+    if isGuarded { object[stored.isNull ? "ifAbsent" : "ifUnchanged"] = .some(stored.isNull ? true : stored) }
+    return .object(object)
+  }
+
+  func json(in definition: Definition, stored: JSON?) throws -> JSON {
     let shape = Shape(collection: collection, in: definition)
     // What the caller would read now.
     var present: RecordEncoder?

@@ -31,6 +31,41 @@ extension RecordEncoder {
     }
   }
 
+  /// Whether the value's type lacks a field of the schema, at any depth.
+  var lacksFields: Bool {
+    switch content {
+    case .value(.array(let items)):
+      // A set has forgotten the members of its items.
+      if case .structure = shape.item { return !items.isEmpty } else { return false }
+    case .value: return false
+    case .items(let items): return items.contains(where: \.lacksFields)
+    case .members(let members):
+      if case .structure(let fields, _) = shape,
+        fields.contains(where: { members[$0.name] == nil && !omitted.contains($0.name) })
+      {
+        return true
+      }
+      return members.values.contains(where: \.lacksFields)
+    }
+  }
+
+  /// The same as ``replacing(_:in:)`` for a type that cannot read what is stored.
+  func keeping(_ stored: JSON) throws(RecordError) -> JSON {
+    guard lacksFields else { return json }
+    guard case .members(let members) = content, var object = json.object else {
+      if stored.hasMore(than: json) { throw loss }
+      return json
+    }
+    for (name, value) in stored.object ?? JSONObject() {
+      if let member = members[name] {
+        object[name] = .some(try member.keeping(value))
+      } else if case .structure = shape, !omitted.contains(name) {
+        object[name] = .some(value)
+      }
+    }
+    return .object(object)
+  }
+
   /// An item is found by all its fields, or else by the first one.
   private func replacing(
     _ before: [RecordEncoder], by after: [RecordEncoder], in items: [JSON]

@@ -3,6 +3,7 @@ import CompactEncoding
 import FoundationEssentials
 import Hyperschema
 import JSON
+import SchemaJSON
 
 /// Writes an `Encodable` value as the JSON that a node takes.
 ///
@@ -17,6 +18,8 @@ final class RecordEncoder: Encoder {
     case members([String: RecordEncoder])
   }
   private(set) var content = Content.members([:])
+  /// The optional members that the value has, and that are nil.
+  private(set) var omitted: [String] = []
   let shape: Shape
 
   private init(_ shape: Shape, at path: [any CodingKey]) { (self.shape, codingPath) = (shape, path) }
@@ -75,6 +78,27 @@ final class RecordEncoder: Encoder {
     // The protocol has its own functions for these two, which throw.
     func encode(_ value: Int128, forKey key: Key) throws { try parent.member(key).encode(any: value) }
     func encode(_ value: UInt128, forKey key: Key) throws { try parent.member(key).encode(any: value) }
+    // The protocol's own functions would not tell a member that is nil from one that the type lacks.
+    func encodeIfPresent(_ value: Bool?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: String?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Double?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Float?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int8?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int16?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int32?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int64?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: Int128?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt8?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt16?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt32?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt64?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: UInt128?, forKey key: Key) throws { try encode(optional: value, key) }
+    func encodeIfPresent(_ value: (some Encodable)?, forKey key: Key) throws { try encode(optional: value, key) }
+    private func encode(optional value: (some Encodable)?, _ key: Key) throws {
+      if let value { try parent.member(key).encode(any: value) } else { parent.omitted.append(key.stringValue) }
+    }
     func nestedContainer<Inner: CodingKey>(keyedBy type: Inner.Type, forKey key: Key) -> KeyedEncodingContainer<Inner> {
       parent.member(key).container(keyedBy: type)
     }
@@ -133,7 +157,8 @@ extension RecordEncoder: SingleValueEncodingContainer {
     case _ where shape.isFree: return nil
     case let date as Date where try shape.countsMilliseconds(at: codingPath):
       let milliseconds = (try finite(date.timeIntervalSince1970) * 1000).rounded()
-      return Int64(exactly: milliseconds).map { .integer($0) } ?? .double(milliseconds)
+      guard let time = Int64(exactly: milliseconds) else { return .double(milliseconds) }
+      return shape.primitive == .date ? DateText.request(for: time) : .integer(time)
     case let data as Data where !shape.isList:
       return .string(shape.primitive == .base64 ? Base64.encode(Array(data)) : Hex.encode(Array(data)))
     case let url as URL: return .string(url.absoluteString)

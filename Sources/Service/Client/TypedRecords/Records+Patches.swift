@@ -20,7 +20,7 @@ extension Records {
     _ key: RecordKey, set: RecordKey = [:], clear: [String] = [], add: [String: Double] = [:],
     if conditions: [FieldCondition] = [], returning type: Stored.Type
   ) async throws -> Stored {
-    try await write("patch", request(key, set: set, clear: clear, add: add, conditions, .auto), returning: type)
+    try await write(patch: request(key, set: set, clear: clear, add: add, conditions, .auto), returning: type)
   }
 
   /// Applies a JSON merge patch (RFC 7396) to the record with a key: nested objects keep the members that it does not name, and
@@ -36,7 +36,7 @@ extension Records {
   public func merge<Stored: Decodable>(
     _ key: RecordKey, _ fields: JSON, if conditions: [FieldCondition] = [], returning type: Stored.Type
   ) async throws -> Stored {
-    try await write("patch", request(key, merge: fields, conditions, .auto), returning: type)
+    try await write(patch: request(key, merge: fields, conditions, .auto), returning: type)
   }
 
   private static func badRequest(_ text: String) -> RPCError {

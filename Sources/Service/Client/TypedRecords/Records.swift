@@ -43,24 +43,26 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     }
   }
 
-  /// Adds a record, or replaces the one with its key. Fields that the type lacks lose their values, unless the condition is
-  /// ``RecordChange/Condition/unchanged(_:)``.
+  /// Adds a record, or replaces the one with its key. Fields that the type lacks keep their stored values.
   @discardableResult
   public func put(
     _ record: Record, if condition: RecordChange.Condition? = nil, wait: WriteWait = .auto
   ) async throws -> JSON {
-    if let condition { return try await database.commit([.put(record, in: name, if: condition)], wait) }
-    return try await database.send("put-\(name)", withShape(wait) { try $0.json(record) }, wait)
+    try await database.commit([.put(record, in: name, if: condition)], wait, as: .put)
   }
 
   /// The same, which returns the record with the fields that the node has filled in.
   public func put<Stored: Decodable>(_ record: Record, returning type: Stored.Type) async throws -> Stored {
-    try await write("put", withShape { try $0.json(record) }, returning: type)
+    try await written(database.commit([.put(record, in: name)], .auto, as: .returningRecords), as: type)
   }
 
-  func write<Stored: Decodable>(_ verb: String, _ record: JSON, returning type: Stored.Type) async throws -> Stored {
-    let request: JSON = ["changes": [[verb: .string(name), "record": record]], WrittenRecords.flag: true]
-    let reply = try await database.reply(after: database.send(NodeMethod.write.rawValue, request, .auto))
+  func write<Stored: Decodable>(patch: JSON, returning type: Stored.Type) async throws -> Stored {
+    let request: JSON = ["changes": [["patch": .string(name), "record": patch]], WrittenRecords.flag: true]
+    return try await written(database.send(NodeMethod.write.rawValue, request, .auto), as: type)
+  }
+
+  private func written<Stored: Decodable>(_ answer: JSON, as type: Stored.Type) async throws -> Stored {
+    let reply = try await database.reply(after: answer)
     guard let stored = reply["records"]?[0] else { throw RecordError(WrittenRecords.missingText) }
     return try await withShape { try $0.value(stored, as: type) }
   }

@@ -26,7 +26,10 @@ package struct Change: Sendable {
   }
 
   /// Reads a record, a patch or a key.
+  ///
+  /// - Parameter stamp: nil for the answer of a program.
   package init(_ kind: Kind, _ json: JSON, in collection: RecordCollection, _ stamp: Stamp?) throws(FormError) {
+    if stamp != nil { try collection.requireExact(json, kind) }
     switch kind {
     case .delete: self.init(.delete, collection, try collection.key(json))
     case .patch: self = try collection.patch(json)
@@ -66,8 +69,8 @@ package struct Change: Sendable {
   package func json() throws -> JSON {
     var object = JSONObject([(kind.rawValue, .string(collection.name))])
     switch kind {
-    case .put: object["record"] = try collection.json(value)
-    case .patch: object["record"] = try patchJSON()
+    case .put: object["record"] = try collection.request(collection.json(value), kind)
+    case .patch: object["record"] = try collection.request(patchJSON(), kind)
     case .delete: object["key"] = try collection.keyJSON(value)
     }
     switch condition {
@@ -103,9 +106,12 @@ extension Definition {
     let member = kind == .delete ? "key" : "record"
     _ = try json.members([kind.rawValue, member, "ifAbsent", "ifUnchanged"])
     let collection = try collection(named: json[kind.rawValue])
-    guard
-      var change = try json.read(member, { (item) throws(FormError) in try Change(kind, item, in: collection, stamp) })
-    else { throw FormError("the field \(member) is missing") }
+    // A caller that writes back what it has read passes on the stored dates, however odd they are.
+    let keepsDates = stamp != nil && kind == .put && json["ifUnchanged"].map { collection.hasOddDate($0) } == true
+    let given = try json.read(member) { (item) throws(FormError) in
+      try Change(kind, keepsDates ? collection.withDatesAsText(item) : item, in: collection, stamp)
+    }
+    guard var change = given else { throw FormError("the field \(member) is missing") }
     if try json.flag("ifAbsent") { change.condition = .absent }
     guard let read = try json.read("ifUnchanged", collection.record) else { return change }
     guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }

@@ -55,9 +55,15 @@ extension Definition {
     case .put(let collection): .changes([try Change(.put, json, in: collection, stamp)])
     case .patch(let collection): .changes([try Change(.patch, json, in: collection, stamp)])
     case .delete(let collection): .changes([try Change(.delete, json, in: collection, stamp)])
-    case .program(let program): .program(program, request: try types.stored(json, program.requestType).bytes, of: self)
+    case .program(let program): .program(program, request: try request(json, for: program), of: self)
     case .describe, .outcome, .get, .list: nil
     }
+  }
+
+  /// Encodes the request of an operation that a program carries out.
+  package func request(_ json: JSON, for program: Program) throws(FormError) -> [UInt8] {
+    try types.requireExact(json, program.requestType)
+    return try types.stored(json, program.requestType).bytes
   }
 }
 

@@ -27,8 +27,12 @@ package struct LoadChanges {
     /// load does that, and the log does not tell it from other such writes.
     package fileprivate(set) var isRestored = false
 
-    /// Whether there is something to take back, and no other caller is known to want it.
-    package var isToBeUndone: Bool { before != after && !isRewritten }
+    /// Whether there is something to take back, and nobody has written the record since.
+    ///
+    /// - Parameter evenIfRestored: whether the writes with conditions are known to be undos.
+    package func isToBeUndone(evenIfRestored: Bool) -> Bool {
+      before != after && !isRewritten && (evenIfRestored || !isRestored)
+    }
 
     /// The collection and the key, for messages.
     package var name: String {

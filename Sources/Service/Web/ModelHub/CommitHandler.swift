@@ -229,6 +229,11 @@ struct CommitHandler {
     if rest.isEmpty, let text = secrets.warning(earlier: earlier) {
       throw HubError.bad("nothing was committed: all files were \(text)")
     }
+    for (path, source) in offered {
+      guard case .upload(let item) = source, try LFSPointer.isOne(byteCount: source.byteCount, item.bytes(atMost:))
+      else { continue }
+      throw HubError.bad("nothing was committed: \(path) is a git-lfs pointer, not the real file; \(LFSPointer.remedy)")
+    }
     let files = try rest.apply(to: earlier) { sources[$0]?.byteCount }
     secrets.tell(request, earlier: files, log: readerPool.settings.warn)
     return Plan(files, sources, parent)
@@ -278,8 +283,8 @@ struct CommitHandler {
     }
   }
 
-  /// Deletes the earlier versions of a branch that no ref names and no other branch contains. The head keeps its id,
-  /// which deployments may have pinned.
+  /// Moves the earlier versions of a branch to the trash, unless a ref names them or another branch contains them. The head
+  /// keeps its id, which deployments may have pinned.
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
       request.warn(
@@ -299,7 +304,7 @@ struct CommitHandler {
       request.warn(
         "squashing kept the old versions that also belong to another branch; `hc-drive prune` deletes old versions")
     }
-    _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed())
+    _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed(), usesTrash: true)
     request.answer([:])
   }
 

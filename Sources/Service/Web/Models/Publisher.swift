@@ -86,7 +86,8 @@ package struct Publisher {
     let notes = try access.read().notes
     let named = Set(try notes.refs(of: name).map(\.id))
     _ = try access.prune(
-      name, notes.standings(of: name).filter { $0.standing.isFinished && !named.contains($0.id) }.map(\.id))
+      name, notes.standings(of: name).filter { $0.standing.isFinished && !named.contains($0.id) }.map(\.id),
+      usesTrash: false)
   }
 
   /// Sets the entry's type to `dataset`, since publishing always creates it as `model`.

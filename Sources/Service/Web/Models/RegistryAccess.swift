@@ -1,3 +1,4 @@
+import Basics
 package import ByteCoding
 import Glibc
 import JSON
@@ -97,6 +98,12 @@ package struct RegistryAccess {
   /// The most that emptying the trash frees at the node; nil if it does not say.
   package func trashByteCount() -> UInt64? { ReplicaStatus(nodeStatus()?["copies"])?.trashByteCount }
 
+  /// Whether the node reports that its disk is nearly full.
+  package func isShortOfSpace() -> Bool {
+    let waits = ["problems", "waiting"].flatMap { [status = nodeStatus()] in status?[$0]?.array ?? [] }
+    return waits.contains { [.diskLow, .diskFull].contains(NodeWait($0["reason"]?.string ?? "", "").knownReason) }
+  }
+
   /// The members, as far as a running node knows which of them are down.
   package func holders() throws -> ReplicaHolders {
     let (status, live): (Status, LiveStatus?) =
@@ -167,14 +174,19 @@ package struct RegistryAccess {
     }
   }
 
-  /// Deletes finished versions without using the trash, except those that a branch or tag names by then.
+  /// Deletes finished versions, except those that a branch or tag names by then.
   ///
   /// - Returns: the deleted versions.
-  package func prune(_ name: String, _ ids: [VersionID]) throws -> [VersionID] {
-    let operations = ids.map { id in
+  package func prune(_ name: String, _ ids: [VersionID], usesTrash: Bool) throws -> [VersionID] {
+    // Deletions of one model at the same time would be one item in the trash.
+    let start = SystemClock.milliseconds() - UInt64(ids.count)
+    let operations = zip(ids, start...).map { id, time in
       var sight = AsSeen.Sight(name)
       sight.finished = [id]
-      return ModelOperation.asSeen(AsSeen(ModelOperation.deleteVersion(name: name, id).encoded(), [sight]))
+      let message = ModelOperation.deleteVersion(name: name, id).encoded()
+      let expiry = time + NodeDriver.Settings().trashMilliseconds
+      return ModelOperation.asSeen(
+        usesTrash ? AsSeen(message, [sight], time: time, expiry: expiry) : AsSeen(message, [sight]))
     }
     return try zip(ids, carryOut(each: operations, "the deletion")).filter(\.1).map(\.0)
   }

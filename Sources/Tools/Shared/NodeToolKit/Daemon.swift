@@ -51,8 +51,6 @@ package struct Daemon {
     ready: () -> Void
   ) throws {
     if configuration.driver.sharesDrives { Heap.reusesLargeBuffers() }
-    let keptSize = configuration.driver.copies.limit.map { SizeArgument(bytes: Int(clamping: $0)) }
-    if let text = keptSize?.doubt(asSpaceOf: "--keep") { reporter.warning(text, event: "unit") }
     let loop = try TransportLoop.forTool()
     if dht.nodes.isChosen { try loop.serve(in: dht.nodes, port: dht.port) }
     var configuration = configuration

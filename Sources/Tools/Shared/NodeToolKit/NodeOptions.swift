@@ -60,8 +60,8 @@ package struct NodeOptions: ParsableArguments {
     help: ArgumentHelp(
       "With --drives: the disk space for model files, such as 200G. The node exceeds this limit "
         + "if a version would otherwise have too few replicas for a majority.",
-      valueName: "size")
-  )
+      valueName: "size"),
+    transform: SizeArgument.space)
   var keptSize: SizeArgument?
 
   @OptionGroup package var cluster: ClusterOptions

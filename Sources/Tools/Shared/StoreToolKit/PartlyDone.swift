@@ -8,12 +8,12 @@ public struct PartlyDone: ToolErrorConvertible {
   /// - Parameters:
   ///   - error: the error that ended the work.
   ///   - done: exactly which part is done.
-  ///   - next: how to continue from there.
-  public init(_ error: any ToolErrorConvertible, done: String, next: String) {
+  ///   - next: how to continue from there; nil if the work cannot continue.
+  public init(_ error: any ToolErrorConvertible, done: String, next: String?) {
     var problem = error.toolError
     // The store suggests trying again, which is right for one commit, but not for work that is partly done.
     if error is StoreError { problem.hints = [] }
-    problem.hints += [done, next]
+    problem.hints += [done, next].compactMap(\.self)
     toolError = problem
   }
 }

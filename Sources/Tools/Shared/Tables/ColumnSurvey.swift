@@ -39,12 +39,6 @@ struct ColumnSurvey {
   private(set) var given = ColumnSpelling()
 
   static let sampleCount = 4
-  /// What spreadsheets, statistics programs and offices write for no value.
-  private static let wordsForNone: Set = [
-    "-", "--", "---", "–", "—", ".", "..", "...", "…", "?", "*", "**", "n/a", "n.a.", "N.A.", "na", "None", "Null",
-    "NaT",
-    "<NA>", "#DIV/0!", "#VALUE!", "#NULL!",
-  ]
 
   init(_ name: String, mayBeKey: Bool, _ options: SurveyOptions) {
     let choice = options.choice(for: name)
@@ -70,11 +64,11 @@ struct ColumnSurvey {
     if size == 0 { return emptyTextCount += 1 }
     // A key always has a value, so NA is Namibia there.
     let mayBeWord = !isInKey && size <= 7 && text.utf8.last?.isDigit != true
-    if mayBeWord, TableReader.wordsForNone.contains(text) {
+    if mayBeWord, MissingWords.ofPrograms.contains(text) {
       commonWordCount += 1
       return noteKey(text, value: Int?.none)
     }
-    if let word = mayBeWord && Self.wordsForNone.contains(text) ? text : given.missingWord(text) {
+    if let word = mayBeWord && MissingWords.ofPeople.contains(text) ? text : given.missingWord(text) {
       if !missing.words.contains(word) { missing.words.append(word) }
       missing.count += 1
       return noteKey(text, value: Int?.none)

@@ -77,6 +77,12 @@ struct DateCell {
     return try? DateText.parse("\(year)-\(numbers[m])-\(numbers[d])\(clock)")
   }
 
+  /// The day of a cell like `20160304`.
+  static func compactDay(_ text: String) -> Int64? {
+    guard text.utf8.count == 8, DateText.looksLikeYear(text) else { return nil }
+    return isoTime("\(text.prefix(4))-\(text.dropFirst(4).prefix(2))-\(text.suffix(2))")
+  }
+
   /// The time of a cell in ISO 8601.
   static func isoTime(_ text: String) -> Int64? {
     guard text.utf8.count >= 8, text.utf8.first?.isDigit == true, let mark = text.utf8.dropFirst(4).first,

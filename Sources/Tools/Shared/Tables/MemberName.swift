@@ -39,6 +39,12 @@ package struct MemberName {
     }
   }
 
+  /// Why a value under this name must not be ignored; nil unless the name resembles a member that has no value.
+  package func doubt(_ kind: String) -> String? {
+    guard case .unknown(let near?) = meaning else { return nil }
+    return "the \(kind) \"\(text.prefix(100))\" matches no field, so its value would be lost; did you mean \(near)?"
+  }
+
   /// Reads the names of a header or an object. Each member goes to the name that fits it best.
   package static func match(_ texts: [String], to fields: [RequestField]) -> [MemberName] {
     var names = texts.map { MemberName(text: $0) }

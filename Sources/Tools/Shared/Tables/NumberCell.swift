@@ -12,6 +12,10 @@ struct NumberCell {
     var groups: (mark: UInt8, count: Int)?
     var fraction: ArraySlice<UInt8> = []
     var hasExponent = false
+    /// Whether it is more likely a code such as `14E5`. Programs give an exponent a sign, or put a fraction before it.
+    var isLikeCode = false
+
+    var value: Double { Double(String(decoding: text, as: UTF8.self)) ?? .nan }
   }
 
   /// Accountants write -12 as `(12)` or `12-`.
@@ -99,7 +103,11 @@ struct NumberCell {
     }
     let exponent = rest
     if let letter = rest.popFirst() {
-      if rest.first == UInt8(ascii: "+") || rest.first == UInt8(ascii: "-") { rest.removeFirst() }
+      if rest.first == UInt8(ascii: "+") || rest.first == UInt8(ascii: "-") {
+        rest.removeFirst()
+      } else if found.fraction.isEmpty, rest != [48] {
+        found.isLikeCode = letter == UInt8(ascii: "E") || whole.count > 1
+      }
       guard letter | 32 == UInt8(ascii: "e"), !rest.takeDigits().isEmpty, rest.isEmpty else { return nil }
       found.hasExponent = true
     }

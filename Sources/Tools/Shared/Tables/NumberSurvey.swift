@@ -5,7 +5,7 @@ struct NumberSurvey {
   let spelling: ColumnSpelling.Number
   /// The first cell that cannot be read so.
   private(set) var misfit: SampleCell?
-  /// The first cell of which a number would lose something: 00501, or more digits than it keeps.
+  /// The first cell of which a number would lose something: 00501, 14E5, or more digits than it keeps.
   private var lossy: SampleCell?
   /// The first cell with a point or a comma, and the number that it is.
   private(set) var marked: (cell: SampleCell, value: String)?
@@ -36,8 +36,8 @@ struct NumberSurvey {
   /// Two cells that are more likely versions than numbers.
   var versions: (String, String)? { hasHundredths ? nil : twins ?? successors }
 
-  /// Whether further cells can still change ``twins`` or ``versions``.
-  var mayHaveVersions: Bool { byValue != nil }
+  /// Whether further cells can still change ``versions``.
+  var mayHaveVersions: Bool { byValue != nil && !hasHundredths }
 
   /// Whether it has cells like 950 and 12.000. A program that pads fractions would have written 950.000.
   var isPaddedUnevenly: Bool { hasPaddedFraction && hasBareDigits }
@@ -76,7 +76,7 @@ struct NumberSurvey {
     }
     let (fraction, mark) = (reading.fraction, reading.groups?.mark)
     if reading.wholeDigitCount > 15 { misfit = misfit ?? cell }
-    if lossy == nil, reading.hasLeadingZero || Self.isRounded(reading, to: value) { lossy = cell }
+    if lossy == nil, reading.hasLeadingZero || reading.isLikeCode || Self.isRounded(reading, to: value) { lossy = cell }
     if let sign = number.sign, signs[sign] == nil { signs[sign] = cell }
     if let found = number.unit { unit = found } else if bare == nil, value != 0 { bare = cell }
     if marked == nil, !fraction.isEmpty || mark == UInt8(ascii: ".") || mark == UInt8(ascii: ",") {

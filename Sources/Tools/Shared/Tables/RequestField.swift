@@ -15,7 +15,6 @@ package struct RequestField: Sendable {
   /// What it is stored as when it has no value, if that looks like one.
   package var standIn: String?
   var spelling: ColumnSpelling?
-  var isInKey = false
   var isUnsignedKey = false
 
   package init(name: String, isRequired: Bool = false, cell: CellType = .json, otherName: String? = nil) {
@@ -26,16 +25,18 @@ package struct RequestField: Sendable {
   package var isText: Bool { if case .text = cell { true } else { false } }
 
   func takesForNone(_ cell: String) -> Bool {
-    isNullable && !isText && cell.utf8.count <= 4 && TableReader.wordsForNone.contains(cell)
+    guard !isRequired, cell.utf8.count <= 7, cell.utf8.last?.isDigit == false else { return false }
+    switch self.cell {
+    case .number, .date, .boolean: return MissingWords.ofPrograms.contains(cell) || MissingWords.ofPeople.contains(cell)
+    default: return isNullable && !isText && MissingWords.ofPrograms.contains(cell)
+    }
   }
 
   /// The same member, read and written as tables of a collection spell it.
   package func spelled(in collection: RecordCollection) -> RequestField {
     var field = self
     field.spelling = collection.spellings[name]
-    field.isInKey = collection.key.contains { $0.path.isExactly(name) }
-    let inKey = field.isInKey ? collection.types.structure(collection.type)?.fields : nil
-    field.isUnsignedKey = inKey?.contains { $0.name.isExactly(name) && $0.type.hasPrefix("uint") } == true
+    field.isUnsignedKey = collection.key.contains { $0.path.isExactly(name) && $0.type.hasPrefix("uint") }
     return field
   }
 

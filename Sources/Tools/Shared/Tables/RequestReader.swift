@@ -16,6 +16,13 @@ package struct RequestReader: ~Copyable {
     package var content: Result<JSON, FormError>
     /// What the user should know about how it was read.
     package var remarks: [String] = []
+    /// Whether the failure is only that the request may have been meant otherwise.
+    package private(set) var isDoubt = false
+
+    /// Refuses the request, or remarks on it if the user insists.
+    package mutating func doubt(_ cause: String, isForced: Bool) {
+      if isForced { remarks.append(cause) } else { (content, isDoubt) = (.failure(FormError(cause)), true) }
+    }
   }
 
   private enum Form {
@@ -34,6 +41,8 @@ package struct RequestReader: ~Copyable {
   /// The members of a request; nil when requests are not objects.
   private var fields: [RequestField]?
   private var warnings: [String] = []
+  /// The lines above a table's header that look like its rows.
+  private var strays: [Item] = []
 
   package init(_ source: consuming LineSource, fields: [RequestField]?) {
     self.source = source
@@ -43,19 +52,19 @@ package struct RequestReader: ~Copyable {
   /// Goes back to the start, to read requests with other members. Not possible after ``settle()``.
   package mutating func restart(fields: [RequestField]?) {
     source.restart()
-    (form, self.fields, warnings) = (.unknown, fields, [])
+    (form, self.fields, warnings, strays) = (.unknown, fields, [], [])
   }
 
   package mutating func settle() { source.settle() }
 
   /// What the user should know about lines that belong to no item.
   package mutating func takeWarnings() -> [String] {
-    defer { warnings = [] }
-    return warnings
+    if case .table(let table) = form { warnings += table.takeWarnings() }
+    return exchange(&warnings, with: [])
   }
 
-  /// What the user should know before the rows of a table become records. Ask after the last item.
-  package var finalWarnings: [String] { if case .table(let table) = form { table.doubts.warnings } else { [] } }
+  /// Whether the requests so far are JSON values outside an array, as a program writes them one after the other.
+  package var isSequence: Bool { if case .values(let splitter) = form { !splitter.isInArray } else { false } }
 
   /// The members that have a column; nil unless it reads a table.
   package var header: [RequestField]? { if case .table(let table) = form { table.named } else { nil } }
@@ -63,6 +72,7 @@ package struct RequestReader: ~Copyable {
   /// Whether ``next()`` will probably return without waiting.
   package var isReady: Bool {
     if case .values(let splitter) = form, splitter.hasRest { return true }
+    if case .table(let table) = form, table.hasRest { return true }
     return source.isReady
   }
 
@@ -74,7 +84,7 @@ package struct RequestReader: ~Copyable {
       form = .unknown  // Not copied while it is changed.
       defer { form = .values(splitter) }
       return try splitter.next(&source)
-    case .table(let table): return try table.next(&source)
+    case .table(let table): return try strays.isEmpty ? table.next(&source) : strays.removeFirst()
     }
   }
 
@@ -92,11 +102,14 @@ package struct RequestReader: ~Copyable {
       if let table = try TableReader(header: line, in: &source, fields: fields) {
         // A program that sorts a table may move its header.
         for above in seen.dropLast() where table.resemblesRow(above) {
-          warnings.append(
-            "line \(above.number) is ignored, because it comes before the "
-              + "table's header, which is line \(line.number)")
+          let cause = "comes before the table's header, which is line \(line.number)"
+          if source.dialect.isForced {
+            warnings.append("line \(above.number) is ignored, because it \(cause)")
+          } else {
+            strays.append(Item(line: above.number, content: .success(.null)))
+            strays[strays.count - 1].doubt("this line looks like a row, but \(cause)", isForced: false)
+          }
         }
-        warnings += table.warnings
         form = .table(table)
         return
       }

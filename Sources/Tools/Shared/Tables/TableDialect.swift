@@ -16,6 +16,8 @@ package struct TableDialect: Sendable {
   var hasShortRows = false
   /// Whether an apostrophe before a formula is part of its cell.
   var hasExactCells = false
+  /// Whether a doubt about a row is only a remark.
+  package var isForced = false
 
   package init() {}
 

@@ -1,17 +1,29 @@
 import ByteCoding
 import Definitions
+import DequeModule
 import JSON
 import SchemaJSON
 import ToolKit
 
 /// Reads requests from a table, one per row. The header names the members in any order, as ``MemberName`` reads them.
 /// Other columns are ignored with a remark.
+///
+/// If the meaning of a row depends on later rows, the reader reads ahead. So a pipe gives the same requests as a file.
 final class TableReader {
+  private struct Row {
+    let cells: TableRow
+    let line: Int
+    var flaw: FormError?
+    var remarks: [String] = []
+    var doubt: String?
+    var isNote = false
+    var byteCount = 0
+  }
+
+  /// How far to read ahead, in bytes. Each row counts for 100 more.
+  private static let lookaheadLimit = 16 << 20
   private static let headerLineLimit = 2_000
   static let separators = Array("\t;,|".utf8)
-
-  /// What R, SQL and others write for no value.
-  static let wordsForNone: Set = ["NA", "N/A", "#N/A", "NaN", "nan", "NULL", "null", "\\N"]
 
   private let separator: UInt8
   private let columns: [MemberName]
@@ -24,10 +36,16 @@ final class TableReader {
   private let remarks: [String?]
   /// The number of cells that a row needs. Spreadsheets may add columns without a name at the end.
   private let width: Int
-  /// What the user should know about the header.
-  private(set) var warnings: [String] = []
-  private(set) var doubts: TableDoubts
-  private var hasToldOfQuote = false
+  /// What the user should know about the header, and about skipped rows.
+  private var warnings: [String] = []
+  private let headerCells: [String]
+  private var readers: [ColumnReader?]
+  private var signs = ColumnReader.Signs()
+  private var foot: TableFoot
+  /// The rows that were read, and not passed on yet.
+  private var held: Deque<Row> = []
+  private var heldByteCount = 0
+  private var hasEnded = false
 
   /// Creates a reader for a table whose header begins with a line; nil when that does not name all required members.
   ///
@@ -68,7 +86,8 @@ final class TableReader {
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)
-    doubts = TableDoubts(found)
+    (headerCells, foot) = (best.cells, TableFoot(width: found.count))
+    readers = found.map { $0.map { ColumnReader($0, separator: best.separator) } }
     takesEmptyRows = !fields.contains(where: \.isRequired)
     remarks = best.columns.enumerated().map { place, column in
       column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
@@ -103,52 +122,119 @@ final class TableReader {
       == columns.count { $0.field?.isRequired == true }
   }
 
+  var hasRest: Bool { !held.isEmpty }
+
   func next(_ source: inout LineSource) throws(ToolError) -> RequestReader.Item? {
-    // Where no cell is needed, such a row may be meant. Those at the end are only left over from a spreadsheet.
-    var skipped: [String] = []
-    while let first = try source.next() {
-      let (row, others) = try source.row(from: first, separator: separator, width: columns.count)
-      guard row.isWellFormed else {
-        source.putBack(others)
-        let cause =
-          row.isOpen || !others.isEmpty
-          ? "a quotation mark is never closed"
-          : "text follows a closing quotation mark; write a quotation mark inside a cell as \"\""
-        return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
-      }
-      if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
-        if takesEmptyRows, !first.isBlank || columns.count == 1 {
-          skipped = ["an empty row before this row was skipped; rows without any value are always skipped"]
-        }
+    var hasNews = true
+    while true {
+      signs.isFinal = hasEnded || heldByteCount > Self.lookaheadLimit
+      if let row = held.first, hasNews || signs.isFinal, case let (isRead, item) = read(row, source.dialect), isRead {
+        heldByteCount -= held.removeFirst().byteCount
+        if let item { return item }
         continue
       }
-      let lines = [first] + others
-      do throws(FormError) {
-        try check(row, lines, mayBeShort: source.dialect.hasShortRows)
-        var said = skipped + zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
-        let request = try request(row, &said)
-        doubts.add(row.cells, line: first.number)
-        if !hasToldOfQuote, let last = others.last, resembleRows(others) {
-          hasToldOfQuote = true
-          said.append(
-            "lines \(first.number) to \(last.number) are read as one row; if they "
-              + "should be separate rows, look for a stray quotation mark")
+      if hasEnded { return nil }
+      hasNews = try hold(&source) || held.count == 1 || held.first.map { foot.mayBeTotals($0.cells.cells) } == true
+    }
+  }
+
+  /// Reads one more row ahead.
+  ///
+  /// - Returns: whether that row tells something new about its columns.
+  private func hold(_ source: inout LineSource) throws(ToolError) -> Bool {
+    // Where no cell is needed, an empty row may be meant. Those at the end are only left over from a spreadsheet.
+    var (remarks, followsGap) = ([String](), false)
+    while let first = try source.next() {
+      let (cells, others) = try source.row(from: first, separator: separator, width: columns.count)
+      if cells.isWellFormed, cells.cells.allSatisfy(\.isEmpty), cells.emptyTexts.isEmpty || !takesEmptyRows {
+        if takesEmptyRows, !first.isBlank || columns.count == 1 {
+          remarks = ["an empty row before this row was skipped; rows without any value are always skipped"]
         }
-        // A table may end without a line end, so a cut in its last cell cannot be refused.
-        if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count <= columns.count,
-          let field = fields[row.cells.count - 1]
-        {
-          said.append(
-            "the last row does not end with a newline, so the table may have been cut off; "
-              + "check that the value of \(field.name) in that row is complete")
-        }
-        return RequestReader.Item(line: first.number, content: .success(request), remarks: said)
-      } catch {
-        return RequestReader.Item(line: first.number, content: .failure(error))
+        followsGap = true
+        continue
+      }
+      if columns.count > 1, cells.cells == headerCells {
+        remarks.append("a row before this row was skipped, because it repeats the header")
+        continue
+      }
+      var row = Row(cells: cells, line: first.number, remarks: remarks)
+      row.byteCount = others.reduce(first.bytes.count + 100) { $0 + $1.bytes.count }
+      if cells.isWellFormed {
+        row.isNote = foot.isNote(cells.cells, followsGap: followsGap)
+        examine(&row, [first] + others, source.dialect)
+      } else {
+        source.putBack(others)
+        row.flaw = FormError(
+          cells.isOpen || !others.isEmpty
+            ? "a quotation mark is never closed"
+            : "text follows a closing quotation mark; write a quotation mark inside a cell as \"\"")
+      }
+      held.append(row)
+      heldByteCount += row.byteCount
+      return row.flaw == nil && !row.isNote && observe(cells.cells)
+    }
+    hasEnded = true
+    return true
+  }
+
+  /// Notes what the text of a row shows, whatever its cells mean.
+  private func examine(_ row: inout Row, _ lines: [LineSource.Line], _ dialect: TableDialect) {
+    do { try check(row.cells, lines, mayBeShort: dialect.hasShortRows) } catch { row.flaw = error }
+    if row.isNote {
+      row.doubt = "this row looks like a note below the table, not like a record; delete the row"
+    } else if lines.count > 1, resembleRows(Array(lines.dropFirst())) {
+      row.doubt =
+        "lines \(row.line) to \(lines[lines.count - 1].number) are read as one row; if they "
+        + "should be separate rows, look for a stray quotation mark"
+    }
+    // A table may end without a line end, so a cut in its last cell cannot be refused.
+    if lines.contains(where: \.lacksEnd), !row.cells.endsQuoted, row.cells.cells.count <= columns.count,
+      let field = fields[row.cells.cells.count - 1]
+    {
+      row.remarks.append(
+        "the last row does not end with a newline, so the table may have been cut off; "
+          + "check that the value of \(field.name) in that row is complete")
+    }
+  }
+
+  private func observe(_ cells: [String]) -> Bool {
+    var hasNews = false
+    for (place, cell) in zip(readers.indices, cells) where !cell.isEmpty {
+      if readers[place]?.observe(cell) == true { hasNews = true }
+    }
+    guard hasNews else { return false }
+    let marks = Set(readers.flatMap { $0?.marks ?? [] })
+    let orders = Set(readers.flatMap { $0?.orders.count == 1 ? $0?.orders ?? [] : [] })
+    (signs.mark, signs.order) = (marks.count == 1 ? marks.first : nil, orders.count == 1 ? orders.first : nil)
+    return true
+  }
+
+  /// - Returns: whether the row need not wait for later ones, and its item unless it is skipped.
+  private func read(_ row: Row, _ dialect: TableDialect) -> (isRead: Bool, item: RequestReader.Item?) {
+    var found = Found(remarks: row.remarks, flaw: row.flaw, doubt: row.doubt)
+    if row.flaw == nil, !row.isNote || dialect.isForced {
+      guard convert(row.cells, into: &found) else { return (false, nil) }
+      let cells = row.cells.cells
+      var totals = !dialect.isForced && foot.mayBeTotals(cells) ? foot.totals(cells, numbers: found.numbers) : nil
+      if totals == .ifLast, held.dropFirst().contains(where: { !$0.isNote }) { totals = nil }
+      switch totals {
+      case .ifLast where !signs.isFinal: return (false, nil)
+      case .certain:
+        foot.noteTotals()
+        warnings.append("line \(row.line) is skipped, because it holds the totals of the rows above it")
+        return (true, nil)
+      case .likely, .ifLast: found.doubt = "this row looks like a row of totals, not like a record; delete the row"
+      case nil: foot.noteRecord(cells, numbers: found.numbers)
       }
     }
-    return nil
+    var item = RequestReader.Item(
+      line: row.line, content: found.flaw.map { .failure($0) } ?? .success(.object(found.object)),
+      remarks: found.remarks)
+    if let doubt = found.doubt { item.doubt(doubt, isForced: dialect.isForced) }
+    return (true, item)
   }
+
+  func takeWarnings() -> [String] { exchange(&warnings, with: []) }
 
   /// Whether the further lines of a row may be rows between two stray quotation marks. Of very many, less evidence is needed.
   private func resembleRows(_ lines: [LineSource.Line]) -> Bool {
@@ -175,46 +261,64 @@ final class TableReader {
         + "was cut off, or omits empty cells (pass --short-rows to allow that)")
   }
 
-  private func request(_ row: TableRow, _ said: inout [String]) throws(FormError) -> JSON {
-    let cells = row.cells + repeatElement("", count: max(0, columns.count - row.cells.count))
-    if let extra = cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
-      throw FormError("the row has more cells than the header; the first extra value is \(extra)")
-    }
+  /// What the cells of a row have come to.
+  private struct Found {
+    var remarks: [String]
+    var flaw: FormError?
+    var doubt: String?
     var object = JSONObject()
-    for (place, cell) in zip(fields.indices, cells) {
-      guard let field = fields[place] else {
-        // The method decides whether it takes a condition, or refuses the row.
-        let name = columns[place].text
-        var value: JSON { (try? JSON(parsingExactly: Array(cell.utf8))) ?? .string(cell) }
-        guard !cell.isEmpty, PatchSection.isMeant(by: name, value) else { continue }
-        guard object[name] == .none else { throw FormError("two columns are called \(name)") }
-        object[name] = value
-        said.removeAll { $0 == remarks[place] }
-        continue
-      }
-      if cell.isEmpty || field.spelling?.missingWord(cell) != nil {
-        if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
-        if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {
-          object[field.name] = ""
-        }
-        if field.standIn != nil { object[field.name] = .some(.null) }
-        continue
-      }
-      if field.takesForNone(cell) {
-        said.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is read as a missing value")
-        continue
-      }
-      var doubts: [String] = []
-      do throws(FormError) {
-        let value = try (field.spelling ?? ColumnSpelling()).value(
-          cell, field.cell, separator: separator, doubts: &doubts)
-        object[field.name] = value
-        if let doubt = field.doubt(about: cell, readAs: value) { doubts.append(doubt) }
-      } catch {
-        throw error.inside(field.name)
-      }
-      for doubt in doubts { said.append("\(field.name) \(doubt)") }
+    /// For each column.
+    var numbers: [Double?] = []
+  }
+
+  /// - Returns: false if a cell must wait for later rows.
+  private func convert(_ row: TableRow, into found: inout Found) -> Bool {
+    if let extra = row.cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
+      found.flaw = FormError("the row has more cells than the header; the first extra value is \(extra)")
     }
-    return .object(object)
+    found.numbers = Array(repeating: nil, count: columns.count)
+    for place in fields.indices {
+      let cell = place < row.cells.count ? row.cells[place] : ""
+      guard let field = fields[place] else {
+        if !cell.isEmpty { take(cell, ofUnknownColumn: place, &found) }
+        continue
+      }
+      if !cell.isEmpty, let remark = remarks[place] { found.remarks.append(remark) }
+      let isWord = field.takesForNone(cell) && field.spelling?.missingWord(cell) == nil
+      if isWord {
+        found.remarks.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is read as a missing value")
+      }
+      if cell.isEmpty || isWord || field.spelling?.missingWord(cell) != nil {
+        if field.isRequired, case .list = field.cell { found.object[field.name] = .array([]) }
+        if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {
+          found.object[field.name] = ""
+        }
+        if field.standIn != nil { found.object[field.name] = .some(.null) }
+        continue
+      }
+      do throws(FormError) {
+        guard case .value(let value, let doubt)? = try readers[place]?.read(cell, signs) else { return false }
+        found.object[field.name] = value
+        if case .number = field.cell { found.numbers[place] = value.double }
+        if let doubt { found.doubt = found.doubt ?? "\(field.name) \(doubt)" }
+      } catch {
+        found.flaw = found.flaw ?? error.inside(field.name)
+      }
+    }
+    return true
+  }
+
+  /// The method decides whether it takes a condition, or refuses the row.
+  private func take(_ cell: String, ofUnknownColumn place: Int, _ found: inout Found) {
+    let name = columns[place].text
+    var value: JSON { (try? JSON(parsingExactly: Array(cell.utf8))) ?? .string(cell) }
+    if PatchSection.isMeant(by: name, value) {
+      if found.object[name] != .none { found.flaw = found.flaw ?? FormError("two columns are called \(name)") }
+      found.object[name] = value
+    } else if let doubt = columns[place].doubt("column") {
+      found.doubt = found.doubt ?? doubt
+    } else if let remark = remarks[place] {
+      found.remarks.append(remark)
+    }
   }
 }

@@ -15,6 +15,8 @@ package struct TableSurvey {
   package private(set) var firstRecord = JSON.null
   /// What the user should know about how it was read.
   package private(set) var warnings: [String] = []
+  /// Why the table as a whole may have been misread.
+  package private(set) var doubt: String?
 
   private static let maximumColumnCount = 999
 
@@ -27,7 +29,11 @@ package struct TableSurvey {
     reader.settle()
     while let item = try reader.next() {
       let record: JSON
-      do { record = try item.content.get() } catch {
+      do { record = try item.content.get() } catch  where item.isDoubt {
+        // A load refuses such a row, so the row must not decide on types.
+        if warnings.count < 100 { warnings.append("line \(item.line) is left out: \(error)") }
+        continue
+      } catch {
         throw ToolError(.usage, "line \(item.line) of \(source): \(error)", hints: header?.doubts ?? [])
       }
       guard let object = record.object else {
@@ -57,7 +63,6 @@ package struct TableSurvey {
           hint: "add another column to the key with a further --key, or leave out --key")
       }
     }
-    warnings += reader.finalWarnings
     try decide(header)
   }
 
@@ -129,12 +134,12 @@ package struct TableSurvey {
     warnings += columns.compactMap { column in column.warning.map { "\(column.name): \($0)" } }
     guard let cells = header?.cells else { return }
     if let cell = header?.cellOfData(above: surveys, firstRecord, options) {
-      warnings.append(
-        "the header looks like data, such as \(cell): if the table has no header, add a first line with column names")
+      doubt =
+        "the header looks like data, such as \(cell): if the table has no header, add a first line with column names"
     }
     let words = firstRecord[cells.first ?? ""]?.string?.split(separator: " ") ?? []
     if cells.count == 1, words.count(where: { Double($0) != nil }) > 1 {
-      warnings.append(TableHeader.adviceForSpaces)
+      doubt = TableHeader.adviceForSpaces
     }
   }
 

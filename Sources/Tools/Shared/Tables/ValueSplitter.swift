@@ -14,6 +14,8 @@ struct ValueSplitter {
 
   init(takesArrays: Bool) { self.takesArrays = takesArrays }
 
+  var isInArray: Bool { openArray != nil }
+
   /// Whether another value may follow without reading more input.
   var hasRest: Bool { rest.map { !$0.isBlank } ?? false }
 

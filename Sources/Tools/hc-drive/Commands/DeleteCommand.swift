@@ -8,7 +8,7 @@ import TransportToolKit
 struct DeleteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "delete",
-    abstract: "Permanently delete a version or a whole model on all nodes, bypassing the trash.")
+    abstract: "Move a version or a whole model to the trash, on all nodes.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -16,6 +16,7 @@ struct DeleteCommand: ParsableCommand {
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be deleted, and delete nothing.")
   var dryRun = false
 
+  @OptionGroup var trash: TrashChoice
   @OptionGroup var confirmation: Confirmation
 
   @Argument(
@@ -38,16 +39,19 @@ struct DeleteCommand: ParsableCommand {
     let subject =
       chosen.map { "\(name)@\($0.short)" + (tags.isEmpty ? "" : " (\(tags.joined(separator: ", ")))") }
       ?? "\(name) with \(counted(count, "version"))"
+    var isInTrash = false
     if !dryRun {
-      try confirmation.ask("permanently delete \(subject) from all nodes")
+      try trash.requireSpace(at: access)
+      try confirmation.ask("\(trash.verb) \(subject) from all nodes")
       let before = Set(try signed.notes.trash(of: name))
       try delete(name, chosen, access)
-      // So a deletion that fails here, and takes effect later, can still be undone.
+      // Even --no-trash goes by way of the trash, so a deletion that fails here, and takes effect later, can be undone.
       let after = try access.read()
-      try access.empty(
-        after.notes.trash(of: name).filter { item in
-          try !before.contains(item) && chosen.map { try after.has("\($0)", in: item) } ?? true
-        })
+      let items = try after.notes.trash(of: name).filter { item in
+        try !before.contains(item) && chosen.map { try after.has("\($0)", in: item) } ?? true
+      }
+      if trash.erases { try access.empty(items) }
+      isInTrash = !items.isEmpty
       if chosen == nil, try after.entries.get(name) != nil {
         throw ToolError(
           .temporary, "the model \(name) still exists, because somebody changed it during the deletion",
@@ -61,10 +65,11 @@ struct DeleteCommand: ParsableCommand {
         "size": .integer(Int64(byteCount)), "dryRun": .bool(dryRun),
       ])
     } else {
-      let space = "frees up to \(sizeText(byteCount)) on each node"
+      let space = trash.effect(byteCount: byteCount)
       try output.line(SafeText.line("\(dryRun ? "would delete" : "deleted") \(subject): \(space)"))
     }
     try output.flush()
+    if isInTrash { trash.noteTrash(of: name) }
   }
 
   private func refuseBranch(of id: VersionID, _ name: String, _ signed: SignedRegistry) throws {

@@ -48,15 +48,11 @@ struct ImportCommand: ParsableCommand {
         .refused, "\(folder) has no files, so --delete would remove all files of the drive",
         hint: "check that the folder's disk is mounted, or pass --allow-empty to remove all files anyway")
     }
+    try refuseSecrets(in: source, exclusions, open.drive)
     let job = FolderImport(
       source: source, open: open, contents: try dryRun ? nil : open.contentStore(),
       inPlace: try inPlace && open.allowsInPlace(drive.location))
     let steps = try job.run(deletes: deletes)
-    // A drive is an exact copy of its folder, and may be a backup, so it gets the secrets too.
-    let secrets = steps.filter { $0.kind != .remove && KnownSecret.isName($0.path.names) }.map(\.path)
-    if !secrets.isEmpty {
-      Messages.warning("every reader of the drive gets these files, which look like secrets: \(secrets.listed())")
-    }
     let output = Output.standard()
     for step in steps { try output.write(step, options) }
     try output.flush()
@@ -68,6 +64,21 @@ struct ImportCommand: ParsableCommand {
     guard !dryRun else { return }
     if !options.json { Messages.note("version \(open.drive.version)") }
     try job.finish()
+  }
+
+  /// A drive may be a backup, which needs the secrets, or a download, which must not have them. Only the user knows.
+  private func refuseSecrets(in source: FolderSource, _ exclusions: Exclusions, _ target: Drive) throws {
+    guard drive.encryptionKey == nil else { return }
+    let secrets = try source.files.keys.filter {
+      try KnownSecret.isName($0.names) && exclusions.inclusion(of: $0.names, isFolder: false) != .byName
+        && target.file($0) == nil
+    }
+    guard let first = secrets.min() else { return }
+    throw ToolError(
+      .refused, "nothing was imported, because every reader of the drive would get these secrets: \(secrets.listed())",
+      hint:
+        "decide for each with an option: --include \(first.pattern) imports it, and --exclude \(first.pattern) leaves it out"
+    )
   }
 
   private func warn(of links: [DrivePath]) {

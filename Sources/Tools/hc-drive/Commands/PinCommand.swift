@@ -20,7 +20,8 @@ struct PinCommand: ParsableCommand {
 
   @Option(
     name: .customLong("include"),
-    help: ArgumentHelp("Publish the secrets that match this pattern; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp(
+      "Publish the secrets and git-lfs pointers that match this pattern; repeatable.", valueName: "pattern"))
   var included: [String] = []
 
   @Argument(help: "The name of the model, which is created if it is missing.")
@@ -66,7 +67,10 @@ struct PinCommand: ParsableCommand {
     var choice = try FileChoice.parse([])
     choice.included = included
     let leftOut = LeftOutFiles(in: drive, Exclusions(choice, in: nil))
-    let secrets = try drive.files().collect().map(\.path).filter(leftOut.isSecret)
+    let paths = try drive.files().collect().map(\.path)
+    try paths.forEach(leftOut.notePointer)
+    try leftOut.refusePointers()
+    let secrets = try paths.filter(leftOut.isSecret)
     guard let first = secrets.min() else { return }
     throw ToolError(
       .refused,

@@ -8,7 +8,7 @@ import TransportToolKit
 
 struct PruneCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "prune", abstract: "Permanently delete the old versions of a model that have no branch or tag.")
+    commandName: "prune", abstract: "Move the old versions of a model to the trash, unless they have a branch or tag.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -20,12 +20,14 @@ struct PruneCommand: ParsableCommand {
     name: .customLong("older-than"),
     help: ArgumentHelp(
       "Keep versions that were created, or still had a branch or tag, less than this long ago, such as 30d.",
-      valueName: "time"))
+      valueName: "time"),
+    transform: DurationArgument.ageOrZero)
   var age: DurationArgument?
 
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be deleted, and delete nothing.")
   var dryRun = false
 
+  @OptionGroup var trash: TrashChoice
   @OptionGroup var confirmation: Confirmation
 
   @Argument(help: "The model.")
@@ -38,7 +40,6 @@ struct PruneCommand: ParsableCommand {
   }
 
   func run() throws {
-    if let text = age?.doubt(asAgeOf: "--older-than") { Messages.warning(text) }
     let (access, name) = (try registry.open(to: .write), ModelName.plain(model))
     let signed = try dryRun ? access.readFresh() : access.readToChange()
     guard try signed.notes.has(name) else { throw try signed.noVersions(name) }
@@ -52,9 +53,10 @@ struct PruneCommand: ParsableCommand {
     }
     signed.warnIfBehind()
     if !dryRun, !ids.isEmpty {
+      try trash.requireSpace(at: access)
       try confirmation.ask(
-        "permanently delete \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
-      ids = try access.prune(name, ids.reversed()).reversed()
+        "\(trash.verb) \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
+      ids = try access.prune(name, ids.reversed(), usesTrash: !trash.erases).reversed()
     }
     let (output, size) = (Output.standard(), try signed.byteCount(onlyOf: Set(ids), name))
     if options.json {
@@ -69,7 +71,8 @@ struct PruneCommand: ParsableCommand {
     for id in ids { try output.line(SafeText.line("\(verb) \(name)@\(id.short)")) }
     try output.flush()
     Messages.note(
-      "\(verb) \(ids.count) of \(counted(history.count, "version")): frees up to \(sizeText(size)) on each node")
+      "\(verb) \(ids.count) of \(counted(history.count, "version")): \(trash.effect(byteCount: size))")
+    if !dryRun, !ids.isEmpty { trash.noteTrash(of: name) }
   }
 
   private func unnamed(

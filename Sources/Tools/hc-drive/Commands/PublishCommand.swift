@@ -54,9 +54,10 @@ struct PublishCommand: ParsableCommand {
       leftOut.tell("leaving out", isPublishing: true)
       try warn(of: leftOut.secrets, in: before)
       try leftOut.refuseIgnored(beside: $0.files.keys)
+      try leftOut.refusePointers()
       try check($0, hasSecrets: !leftOut.secrets.isEmpty)
     }
-    try Suspects(in: draft.open.drive).warn()
+    try warnOfLargeFiles(in: draft.open.drive)
     let result = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access)
     if let former {
       Messages.note(
@@ -81,7 +82,14 @@ struct PublishCommand: ParsableCommand {
     guard !exposed.isEmpty else { return }
     Messages.warningDespiteQuiet(
       "readers can still download \(exposed.listed()) from the version \(head.id.short); "
-        + "change such a secret, and remove the versions that have it with \(here: "hc-drive delete")")
+        + "change such a secret, and remove the versions that have it with \(here: "hc-drive delete --no-trash")")
+  }
+
+  private func warnOfLargeFiles(in drive: Drive) throws {
+    let large = try drive.files().collect().filter { try $0.content?.byteCount() ?? 0 > FileSize.hubDownload }
+    guard !large.isEmpty else { return }
+    Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(large.map(\.path).listed())")
+    Messages.hint("save the weights in shards, or let readers use \(here: "hc-drive get") or curl")
   }
 
   private func check(_ source: FolderSource, hasSecrets: Bool) throws {

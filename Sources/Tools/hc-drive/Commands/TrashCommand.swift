@@ -30,14 +30,15 @@ struct TrashCommand: ParsableCommand {
   func run() throws {
     let access = try registry.open(to: empties ? .write : .read)
     let signed = try empties ? access.readToChange() : access.readFresh()
-    let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? TrashOwners(signed.notes).deletions()
+    var items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? TrashOwners(signed.notes).deletions()
     signed.warnIfBehind()
+    if empties, let name = model.map(ModelName.plain), items.contains(where: { $0.isNamed(name) }) {
+      items = try own(among: items, of: name, signed)
+    }
     if empties, !items.isEmpty {
       let count = try TrashList(items, signed).versionCount()
       // The logs know only whole deletions, and nobody who names one version means to lose others.
-      if let model, ![items[0].name, items[0].item.name].contains(where: { $0.isExactly(ModelName.plain(model)) }),
-        count > 1
-      {
+      if let model, !items[0].isNamed(ModelName.plain(model)), count > 1 {
         throw ToolError(
           .refused,
           "cannot remove \(model) from the trash by itself: it is one of \(count) versions "
@@ -60,6 +61,26 @@ struct TrashCommand: ParsableCommand {
       Messages.note(items.isEmpty ? "the trash is empty" : "the listed items were permanently deleted")
     }
   }
+
+  /// A name may have passed from one model to another, and the versions of another model must not be erased.
+  private func own(
+    among items: [TrashOwners.Deletion], of name: String, _ signed: SignedRegistry
+  ) throws -> [TrashOwners.Deletion] {
+    guard let other = items.first(where: { !$0.isSurely(of: name) }) else { return items }
+    let (own, id) = (items.filter { $0.isSurely(of: name) }, try signed.face(of: other.item)?.id.short ?? "ID")
+    let text =
+      "the trash keeps \(counted(items.count - own.count, "deletion")) that may belong to another model than \(name)"
+    let hint = "\(here: "hc-drive trash --empty \(SafeText.word("\(name)@\(id)"))") erases one of them by its id"
+    guard !own.isEmpty else { throw ToolError(.refused, text, hint: hint) }
+    Messages.warning(text)
+    Messages.hint(hint)
+    return own
+  }
+}
+
+extension TrashOwners.Deletion {
+  /// Whether a word is the present or the recorded name of the model, and so names no single version.
+  fileprivate func isNamed(_ word: String) -> Bool { [name, item.name].contains { $0.isExactly(word) } }
 }
 
 struct UndeleteCommand: ParsableCommand {

@@ -11,16 +11,18 @@ final class LeftOutFiles {
   private typealias Reader = (_ file: DrivePath, _ limit: Int) throws -> (byteCount: UInt64, bytes: [UInt8])?
 
   private let read: Reader
+  private let exclusions: Exclusions
   private var filter: PublicationFilter
   /// The folders whose `.gitignore` the filter knows.
   private var visited: Set<DrivePath> = []
   private(set) var secrets: [DrivePath] = []
+  private var pointers: [DrivePath] = []
   private var caches: Set<DrivePath> = []
   /// The other files that a `.gitignore` names, each with the outermost folder or file that is ignored.
   private var ignored: [(file: DrivePath, place: DrivePath)] = []
 
   private init(_ exclusions: Exclusions, read: @escaping Reader) {
-    (filter, self.read) = (PublicationFilter(inclusion: exclusions.inclusion), read)
+    (filter, self.read, self.exclusions) = (PublicationFilter(inclusion: exclusions.inclusion), read, exclusions)
     filter.isDataFolder = { folder in
       try StoredData.isDataFolder(folder) { names, limit in
         try read(names.reduce(DrivePath.root) { $0.appending($1.utf8) }, limit)
@@ -73,12 +75,21 @@ final class LeftOutFiles {
   func verdict(on file: DrivePath) throws -> PublicationFilter.Verdict {
     let verdict = try filter(for: file).verdict(onFile: file.names) { try read(file, $0) }
     switch verdict {
-    case .publish: break
+    case .publish: try notePointer(file)
     case .secret: secrets.append(file)
     case .cache(let depth): caches.insert(file.prefix(depth))
     case .ignored(let depth): ignored.append((file, file.prefix(depth)))
     }
     return verdict
+  }
+
+  /// Notes a git-lfs pointer that nobody has asked for by name.
+  func notePointer(_ file: DrivePath) throws {
+    guard let byteCount = try read(file, 0)?.byteCount ?? read(file, 1_024)?.byteCount,
+      try LFSPointer.isOne(byteCount: byteCount, { _ in try read(file, 1_024)?.bytes ?? [] }),
+      exclusions.inclusion(of: file.names, isFolder: false) != .byName
+    else { return }
+    pointers.append(file)
   }
 
   /// Whether a file is a secret that nobody has asked for, in a cache or elsewhere.
@@ -118,6 +129,14 @@ final class LeftOutFiles {
       if isPublishing { Messages.warningDespiteQuiet(text) } else { Messages.note(text) }
     }
     if !caches.isEmpty { Messages.note("\(deed) caches that a .gitignore names: \(caches.listed())") }
+  }
+
+  func refusePointers() throws(ToolError) {
+    guard let first = pointers.min() else { return }
+    throw ToolError(
+      .refused,
+      "nothing was published, because these files are git-lfs pointers, not the real contents: \(pointers.listed())",
+      hints: [LFSPointer.remedy, "or pass --include \(first.pattern) to publish such a pointer as it is"])
   }
 
   /// Refuses the files that a `.gitignore` names and no option decides on. People ignore both their passwords and

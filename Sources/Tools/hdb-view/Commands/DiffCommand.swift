@@ -1,5 +1,6 @@
 import ArgumentParser
 import ByteCoding
+import CompactEncoding
 import HyperDB
 import Hyperbee
 import Hypercore
@@ -35,6 +36,9 @@ struct DiffCommand: ParsableCommand {
     })
   var load: LoadReference?
 
+  @Flag(name: .customLong("force"), help: "With --undo: also undo records that were changed and set back since.")
+  var isForced = false
+
   @Argument(help: "The earlier length of the view: a number, or the word signed.")
   var before: LengthArgument?
 
@@ -42,6 +46,7 @@ struct DiffCommand: ParsableCommand {
   var after: LengthArgument?
 
   func validate() throws {
+    if isForced, !undoes { throw ValidationError("--force needs --undo") }
     if load == nil, before == nil { throw ValidationError("missing expected argument '<before>'") }
     if load != nil, before != nil || !undoes {
       throw ValidationError("--load requires --undo, and cannot be combined with the arguments <before> and <after>")
@@ -50,7 +55,8 @@ struct DiffCommand: ParsableCommand {
 
   func run() throws {
     if let load {
-      return try LoadUndo(load: load, opened: OpenView(location, view), location: location).run(collection: collection)
+      return try LoadUndo(load: load, opened: OpenView(location, view), location: location, isForced: isForced)
+        .run(collection: collection)
     }
     let opened = try OpenView(location, view, isPast: before?.isNumber == true && after?.isNumber == true)
     // The second state stays the newest one, since the first may lie beyond the signed length.
@@ -84,8 +90,14 @@ struct DiffCommand: ParsableCommand {
     }
     if undoes {
       var writer = try UndoWriter(opened, state, specification, before: left)
-      try forEachDifference { try writer.write($0) }
+      let restored = try isForced ? [] : Self.restoredRecords(since: right, opened, state, specification)
+      var skippedCount = 0
+      try forEachDifference {
+        let key = Self.key($0.collection, $0.left ?? $0.right, specification)
+        if key.map(restored.contains) == true { skippedCount += 1 } else { try writer.write($0) }
+      }
       try writer.finish()
+      if skippedCount > 0 { Messages.warning(UndoWriter.skipping(counted(skippedCount, "record"))) }
       return try tellWriters(of: min(left, right)..<max(left, right), names, opened, state, specification)
     }
     let writer = ChangeWriter(specification, options)
@@ -96,6 +108,36 @@ struct DiffCommand: ParsableCommand {
     }
     try writer.flush()
     if differs { throw NegativeAnswer() }
+  }
+
+  /// The records that were changed after a length, and have the value of that length again. The conditions of an undo protect
+  /// only the others.
+  private static func restoredRecords(
+    since length: UInt64, _ opened: OpenView, _ state: ViewState, _ specification: Specification
+  ) throws -> Set<[UInt8]> {
+    let (old, database) = (state.database(specification, at: length), state.database(specification, at: state.length))
+    var changes = try opened.read { try state.changes(in: database, Bounds(gte: Int64(length)), withVersions: false) }
+    var keys: Set<[UInt8]> = []
+    try opened.forEach({ try changes.next() }) { change in
+      guard let key = key(change.collection, change.value, specification), !keys.contains(key) else { return }
+      // A new index or a compaction puts records again as they are.
+      let isRepeat =
+        try change.kind == .insert && opened.read { try old.get(change.collection, change.value) } == change.value
+      if !isRepeat { keys.insert(key) }
+    }
+    guard !keys.isEmpty else { return [] }
+    var differences = try opened.read { try database.differences(from: length, to: state.length) }
+    try opened.forEach({ try differences.next() }) {
+      if let key = key($0.collection, $0.left ?? $0.right, specification) { keys.remove(key) }
+    }
+    return keys
+  }
+
+  private static func key(_ collection: String, _ record: Value?, _ specification: Specification) -> [UInt8]? {
+    guard let record, let collection = (specification.definition ?? .registry).collection(collection) else {
+      return nil
+    }
+    return try? Change(.delete, collection, record).target()
   }
 
   /// The collections that were dropped after a length, and had the name of an entry, if there is one.

@@ -17,6 +17,7 @@ struct LoadUndo {
   let load: LoadReference
   let opened: OpenView
   let location: StoreLocation
+  let isForced: Bool
 
   /// - Parameter collection: the only one to undo; nil for all.
   func run(collection: String?) throws {
@@ -44,7 +45,7 @@ struct LoadUndo {
       throw UndoWriter.refusal(ofDropped: dropped.collection, at: changes.startLength, isOnly: entry != nil)
     }
     var writer = try UndoWriter(opened, state, specification, before: changes.startLength)
-    for record in records where record.isToBeUndone {
+    for record in records where record.isToBeUndone(evenIfRestored: isForced) {
       try writer.write(before: record.before, after: record.after, in: record.collection)
     }
     try writer.finish()
@@ -136,10 +137,7 @@ struct LoadUndo {
       "another caller changed \($0) between two writes of the load; the undo restores "
         + "that caller's value, not the value from before the load"
     }
-    warn(of: { $0.isRestored && $0.isToBeUndone }) {
-      "the undo may erase newer work in \($0): after the load, another caller changed the value, and a later "
-        + "write set it back to the load's value. You can ignore this if that write came from undoing a later load"
-    }
+    warn(of: { !isForced && $0.isRestored && $0.isToBeUndone(evenIfRestored: true) }, UndoWriter.skipping)
     guard load.nodeCount > 1 else { return }
     Messages.warning(
       "the load was sent to \(load.nodeCount) nodes, and this undo covers only the writes that this node accepted")

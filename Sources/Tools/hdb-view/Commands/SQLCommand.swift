@@ -34,7 +34,8 @@ struct SQLCommand: ParsableCommand {
     SQLiteLibrary.countNoMemory()
     let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
-    let query = try SQLQuery(statement, over: SQLTable.all(in: reading.specification))
+    let tables = SQLTable.all(in: reading.specification).map { $0.namingEnums(in: reading.specification.types.schema) }
+    let query = try SQLQuery(statement, over: tables)
     var scan = TwoEndedScan(opened: opened, reading: reading)
     if opened.remote == nil { scan.reopen = { try OpenView(location, view, isPast: true) } }
     try query.fill(from: scan, options)
@@ -54,22 +55,24 @@ struct SQLCommand: ParsableCommand {
       let field = RequestField(name: column.name, cell: .text)
       return column.source.map(field.spelled) ?? field
     }
-    var check = try query.timeCheck()
+    // A column of an enum is printed as every other command prints it.
+    let numbers = columns.indices.map(query.numbersOfEnum)
+    try query.checkTimes()
     // Most errors come with the first row, and should leave no header behind.
-    var next = try query.statement.nextRow()
+    var next = try query.nextRow()
     let table = try csv ? TableWriter(fields, isExact: isExact) : nil
     let writer = RecordWriter(columns: columns.map(\.name), options)
     while let values = next {
-      check.note(values)
       var row = JSONObject()
-      for (column, value) in zip(columns, values) {
-        row[column.name] = restored(value, column.type, column.source?.spellings[column.name])
+      for (place, (column, value)) in zip(columns, values).enumerated() {
+        let number = value.string.flatMap { numbers[place]?[$0] ?? (numbers[place] == nil ? nil : Int64($0)) }
+        row[column.name] =
+          number.map { .integer($0) } ?? restored(value, column.type, column.source?.spellings[column.name])
       }
       try table?.write(.object(row)) ?? writer.write(row: .object(row))
-      next = try query.statement.nextRow()
+      next = try query.nextRow()
     }
     try writer.end()
-    check.warn()
   }
 
   /// Gives back what SQLite has no type for.

@@ -114,15 +114,15 @@ struct Selection {
 
   func count() throws -> Int {
     let count = try opened.read { try cursor.count { try reading.state.count($0, of: reading.database) } }
-    if count == 0 { explainEmptiness() }
+    if count == 0 { try refuseMistakenKey() }
     return count
   }
 
-  private func explainEmptiness() {
+  private func refuseMistakenKey() throws(ToolError) {
     guard let doubtful else { return }
-    Messages.warning(
-      "the argument \(doubtful) looks like a condition, but was treated as a "
-        + "key to search for; to filter by a field, use --where")
+    throw ToolError(
+      .usage, "the argument \(doubtful) looks like a condition, but names no field, and no record has that key",
+      hint: "use --where to filter by a field, or to search for such a key")
   }
 }
 
@@ -147,7 +147,7 @@ extension Selection {
       count += 1
       try table?.write(specification.types.json(record, entry.structure, stable)) ?? writer.write(record)
     }
-    if count == 0 { explainEmptiness() }
+    if count == 0 { try refuseMistakenKey() }
     try writer.end()
     return count
   }

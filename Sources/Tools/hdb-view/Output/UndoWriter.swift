@@ -56,6 +56,11 @@ struct UndoWriter {
         + "\(here: "hc-drive tag") moves a model's branches")
   }
 
+  /// The warning for records that look untouched, but are not.
+  static func skipping(_ count: String) -> String {
+    "the undo skips \(count) that somebody has since changed and set back; if that was the undo of a later mistake, pass --force"
+  }
+
   /// - Parameters:
   ///   - length: that of the view before the changes.
   ///   - isOnly: whether the user has asked for this collection alone.

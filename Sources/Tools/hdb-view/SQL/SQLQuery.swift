@@ -1,4 +1,5 @@
 import CSQLite
+import JSON
 import ToolKit
 
 /// A user's statement that only reads, over a copy of the records in a temporary database.
@@ -12,6 +13,7 @@ struct SQLQuery {
   private let text: String
   private let connection: SQLConnection
   private let collation: TimeCollation
+  private let enums: [EnumCollation]
   private let authorizer: SQLAuthorizer
   /// Whether it may join by USING or NATURAL. An authorizer hears nothing of the tables and columns that those compare.
   private let joinsByName: Bool
@@ -21,9 +23,15 @@ struct SQLQuery {
   )
 
   init(_ text: String, over all: [SQLTable]) throws {
-    connection = try SQLConnection(path: "", name: "the temporary file of SQLite, in TMPDIR or /var/tmp")
-    self.text = text
+    let connection = try SQLConnection(path: "", name: "the temporary file of SQLite, in TMPDIR or /var/tmp")
+    let bounds = SQLText(text).bounds
+    (self.text, self.connection) = (text, connection)
     collation = try TimeCollation(connection)
+    enums = try all.flatMap { table in
+      try table.columns.filter { $0.type == .enumeration }.map {
+        try EnumCollation(table.collationName(of: $0), of: $0, bounds: bounds, connection)
+      }
+    }
     authorizer = SQLAuthorizer(connection)
     joinsByName = SQLToken.all(in: text).contains { $0.kind == .word("using") || $0.kind == .word("natural") }
     let named = try Self.createTables(of: text, among: all, in: connection)
@@ -41,6 +49,7 @@ struct SQLQuery {
     if sqlite3_bind_parameter_count(statement.handle) > 0 {
       throw ToolError(.usage, "SQL parameters such as ? are not supported; write the value into the statement")
     }
+    try TypeMistakes(SQLText(text), columns: readColumns.map(\.column)).refuse(connection)
   }
 
   /// Copies what the statement reads.
@@ -51,9 +60,25 @@ struct SQLQuery {
     try JoinIndexes.create(for: text, reading: readColumns, in: connection)
   }
 
-  /// A check of the answer, for use after ``fill(from:_:)``.
-  func timeCheck() throws -> TimeCheck {
-    try TimeCheck(text, columns: readColumns.map(\.column), collation, connection)
+  /// Refuses an answer that would be wrong because times are compared as text. Call it after ``fill(from:_:)``.
+  func checkTimes() throws {
+    try TimeCheck(text, columns: readColumns.map(\.column), collation, connection).run(beside: statement)
+  }
+
+  /// The next row of the answer, unless a comparison on the way to that row had a mistaken bound.
+  func nextRow() throws -> [JSON]? {
+    let row = try statement.nextRow()
+    try collation.requireReadableBounds()
+    for collation in enums { try collation.requireKnownNames() }
+    return row
+  }
+
+  /// The numbers of the names in a column of the answer; nil unless that column is one of an enum, selected as it is.
+  func numbersOfEnum(at place: Int) -> [String: Int64]? {
+    guard let declared = sqlite3_column_decltype(statement.handle, Int32(place)).map({ String(cString: $0) }),
+      let column = tables.flatMap(\.columns).first(where: { $0.type == .enumeration && $0.declaredType == declared })
+    else { return nil }
+    return Dictionary(column.names.map { ($1, $0) }) { first, _ in first }
   }
 
   private var readColumns: [(table: SQLTable, column: SQLTable.Column)] {

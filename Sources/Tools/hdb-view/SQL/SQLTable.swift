@@ -12,12 +12,17 @@ struct SQLTable {
     let name: String
     let member: String
     let field: FieldDefinition?
-    let type: SQLType
+    var type: SQLType
+    /// The names that stand for the numbers of an enum; empty if the column holds its values as they are.
+    var names: [Int64: String] = [:]
+
+    /// An answer tells only this of a column's origin, so the type of an enum has a number for each set of names.
+    var declaredType: String { names.isEmpty ? type.rawValue : "\(type.rawValue)(\(names.hashValue.magnitude >> 1))" }
   }
 
   let name: String
   let entry: SpecificationEntry
-  let columns: [Column]
+  private(set) var columns: [Column]
 
   /// A table has its namespace only if another one has the same name, or SQLite reserves that.
   static func all(in specification: Specification) -> [SQLTable] {
@@ -37,6 +42,21 @@ struct SQLTable {
     }
   }
 
+  /// The same table, in which each enum of numbers has its names. Only a connection with their ``EnumCollation``s can hold it.
+  func namingEnums(in schema: Schema) -> SQLTable {
+    var table = self
+    for (place, column) in columns.enumerated() where column.type == .any {
+      guard let field = column.field, let keys = try? schema.enumeration(schema.types.target(of: field.type)) else {
+        continue
+      }
+      for (name, value) in keys { if let number = JSON(value).integer { table.columns[place].names[number] = name } }
+      if !table.columns[place].names.isEmpty { table.columns[place].type = .enumeration }
+    }
+    return table
+  }
+
+  func collationName(of column: Column) -> String { "enum \(name).\(column.name)" }
+
   /// The columns of the primary key; none if a part of it lies inside a nested object.
   var key: [Column] {
     let found = entry.key.compactMap { field in columns.first { field.path?.isExactly($0.member) == true } }
@@ -48,8 +68,10 @@ struct SQLTable {
   /// - Parameter collatesTimes: whether columns of dates get the ``TimeCollation``, which the connection must have.
   func create(in connection: SQLConnection, collatesTimes: Bool = true) throws {
     var parts = columns.map { column in
-      let type = column.type == .any ? "" : " \(column.type.rawValue)"
-      return SQLNames.quoted(column.name) + type + (column.type == .date && collatesTimes ? TimeCollation.clause : "")
+      let type = column.type == .any ? "" : " \(column.declaredType)"
+      let collation = column.type == .enumeration ? " COLLATE " + SQLNames.quoted(collationName(of: column)) : ""
+      return SQLNames.quoted(column.name) + type
+        + (column.type == .date && collatesTimes ? TimeCollation.clause : collation)
     }
     if !key.isEmpty { parts.append("PRIMARY KEY (\(SQLNames.list(key.map(\.name))))") }
     do {
@@ -85,6 +107,9 @@ struct SQLTable {
         case _ where column.type == .json:
           let json = column.field.map { types.json(value, $0, options) } ?? JSON(value)
           try insert.bind(json.double == nil ? .string(json.text()) : json, at: place)
+        case _ where column.type == .enumeration:
+          let number = JSON(value)
+          try insert.bind(number.integer.flatMap { column.names[$0] }.map { .string($0) } ?? number, at: place)
         case .date(let time): try insert.bind(.string(SQLTime.text(time)), at: place)
         case .bytes(let bytes) where column.type != .text: try insert.bind(bytes, at: place)
         case .bytes: try insert.bind(value.fixed32.map { .string(options.text($0)) } ?? JSON(value), at: place)

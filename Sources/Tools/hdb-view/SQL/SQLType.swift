@@ -11,6 +11,9 @@ enum SQLType: String {
   case boolean = "BOOLEAN"
   /// An ``SQLTime``. Without `TEXT`, the bound in `day < '2013'` would become a number.
   case date = "DATE TEXT"
+  /// The names of an enum whose records store numbers. Without `TEXT`, the bound in `state = 2` would not reach the
+  /// ``EnumCollation``.
+  case enumeration = "ENUM TEXT"
   /// A number, or else the text of JSON.
   case json = "JSON"
   /// Values stay as they are. So a big integer beyond 64 bits is not rounded, but kept as text.

@@ -1,5 +1,7 @@
 import CSQLite
 import CStrictSQL
+import JSON
+import ToolKit
 
 /// The collation `time`, by which SQLite compares texts as the times that they spell.
 ///
@@ -11,7 +13,7 @@ final class TimeCollation {
 
   /// The first text that was compared with a time although it only looks like a time, such as `01/29/2023`, or
   /// is one of the ``suspects``.
-  private(set) var unreadable: String?
+  private var unreadable: String?
   /// Further texts that are a mistake beside a time, unless they are times themselves.
   var suspects: Set<[UInt8]> = []
   /// Whether a comparison has had another result than that of the bytes.
@@ -37,6 +39,13 @@ final class TimeCollation {
           UnsafeRawBufferPointer(start: second, count: Int(secondCount)))
       }, { Unmanaged<TimeCollation>.fromOpaque($0!).release() })
     try connection.check(code)
+  }
+
+  func requireReadableBounds() throws(ToolError) {
+    guard let unreadable else { return }
+    throw ToolError(
+      .usage, "\(JSON.string(String(unreadable.prefix(100))).text()) is compared with a date, but is not a valid time",
+      hint: "write a time like '2012-01-31' or '2012-01-31T08:00:00+01:00', or datetime(SECONDS, 'unixepoch')")
   }
 
   private func compare(_ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer) -> Int32 {

@@ -41,13 +41,14 @@ extension BackupCommand {
       store, directory: directory, hasSecrets: hasSecrets, allowsDamage: allowsDamage, MessageReporter(),
       verdict: inspector.judge)
     backup.nodeOptions = NodeRecord(directory: directory).optionsForBackup()?.words
-    var snapshot: SnapshotRun?
+    backup.isForced = isForced
+    var (snapshot, written) = (SnapshotRun?.none, (file: Backup.File, path: String?)?.none)
     do {
       if let repository {
         let age = keptAge.map { UInt64($0.milliseconds) }
         snapshot = try SnapshotRun(backup, into: repository, keeping: age, scrubs: scrubs)
       } else {
-        try writeFile(backup, inspector)
+        written = try writeFile(backup, inspector)
       }
     } catch StoreError.corrupt(_, let detail) {
       // The copy is as damaged as the store.
@@ -55,6 +56,7 @@ extension BackupCommand {
     }
     // A damaged store may not tell its logs.
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
+    if let written { try backup.finish(written.file, at: written.path) }
     try snapshot.map(report)
     try snapshot?.requireSuccess()
   }
@@ -66,14 +68,16 @@ extension BackupCommand {
     return try location.openNode(isReadOnly: true)
   }
 
-  private func writeFile(_ backup: Backup, _ inspector: Inspector) throws {
+  private func writeFile(_ backup: Backup, _ inspector: Inspector) throws -> (file: Backup.File, path: String?) {
     if isStandardOutput {
+      try backup.requireOutsideStore("/proc/self/fd/1")
       let output = Output.standard()
       let written = try backup.write(as: nil) { try output.write($0) }
       try output.flush()
       try report(written, inspector.damage)
-      return backup.warn(of: written, at: nil)
+      return (written, nil)
     }
+    try backup.requirePlace(forFile: file)
     var target = try AtomicFile(file, mode: 0o600, isSecret: hasSecrets)
     let (output, path) = (target.output, target.temporaryPath == nil ? nil : file)
     let written = try backup.write(as: path) { try output.write($0) }
@@ -83,7 +87,7 @@ extension BackupCommand {
     }
     try target.commit()
     try report(written, inspector.damage)
-    backup.warn(of: written, at: path)
+    return (written, path)
   }
 
   /// What to do about the first file of the store's folder that is gone or cut, which is no damage to `hc-log`.

@@ -39,7 +39,14 @@ struct FoundingOptions: ParsableArguments {
   @Flag(
     name: .customLong("no-create"),
     help: "Never create a database. With an empty store, the node must join a cluster, or the command fails.")
-  var neverCreates = false
+  var forbidsCreation = false
+
+  @Flag(
+    name: .customLong("needs-init"),
+    help: "Like --no-create, except that the nodes of --cluster may still create their database.")
+  var needsInit = false
+
+  var neverCreates: Bool { forbidsCreation || needsInit && !cluster.isGiven }
 
   func validate() throws {
     if isPublic, isPrivate { throw ValidationError("only one of --public and --private can be given") }

@@ -45,13 +45,13 @@ struct Setup {
     let needsDatabase = founding.neverCreates && bootstrap == nil && cluster == nil
     let folder = try location.resolve().path
     let isEmpty = ["/store.db", "/secrets/seed"].allSatisfy { access(folder + $0, F_OK) != 0 && errno == ENOENT }
-    if needsDatabase, isEmpty { throw Self.noDatabase(in: folder) }
+    if needsDatabase, isEmpty { throw noDatabase(in: folder) }
     // A creation that is refused leaves no store behind.
     if isEmpty, bootstrap == nil { try founding.checkCreation(forNodeWith: optionForStrangers) }
     let store = try openStore()
     let isNew = try !RegistryNode.hasRegistry(store)
     // A store that has kept its secrets creates nothing: the node waits for its peers to send the database back.
-    if needsDatabase, isNew, try !store.hasEarlierPrimaryKey() { throw Self.noDatabase(in: folder) }
+    if needsDatabase, isNew, try !store.hasEarlierPrimaryKey() { throw noDatabase(in: folder) }
     if isNew, purpose != .initialize { try refuseToHideCopy(in: store) }
     if bootstrap == nil { try founding.checkCreation(in: store, forNodeWith: optionForStrangers) }
     let found = try database(of: cluster, for: store)
@@ -168,9 +168,10 @@ struct Setup {
     return try waitsForCluster ? location.open(create: true) : TentativeStore.claim(location)
   }
 
-  private static func noDatabase(in folder: String) -> ToolError {
-    ToolError(
-      .refused, "\(folder) has no database, and --no-create forbids creating one",
+  private func noDatabase(in folder: String) -> ToolError {
+    let option = founding.forbidsCreation ? "--no-create" : "--needs-init"
+    return ToolError(
+      .refused, "\(folder) has no database, and \(option) forbids creating one",
       hints: [
         "if the store is on another disk, mount that disk",
         "to join a cluster, pass --join with an invitation that `registry-admin invite` prints on a member",

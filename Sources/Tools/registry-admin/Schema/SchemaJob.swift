@@ -27,7 +27,8 @@ struct SchemaJob {
       help:
         """
         Proceed even if members lack a program that the schema needs. Drop a \
-        collection even if programs or writes may still use it.
+        collection even if a member is silent, or programs or writes may still \
+        use it. Add a table even if its header looks like data.
         """)
     var isForced = false
 

@@ -18,11 +18,14 @@ struct TableOptions: ParsableArguments {
 
   var source: String { file == "-" ? "standard input" : file }
 
-  func survey() throws -> TableSurvey {
+  func survey(isForced: Bool) throws -> TableSurvey {
     let dialect = TableDialect(dialect)
     let lines = try RecordReader(path: file, framing: .textLines, encoding: dialect.encoding)
     let survey = try TableSurvey(LineSource(lines, name: source, dialect: dialect), columns)
     survey.warnings.forEach(Messages.warning)
+    guard let doubt = survey.doubt else { return survey }
+    guard isForced else { throw ToolError(.usage, "\(source): \(doubt)", hint: "--force takes the table as it is") }
+    Messages.warning(doubt)
     return survey
   }
 

@@ -19,6 +19,9 @@ struct RunCommand: ParsableCommand {
   @Flag(name: .customLong("saved"), help: "Also use the options that `start` or `options` has saved in the store.")
   var usesSavedOptions = false
 
+  @Flag(name: .customLong("dry-run"), help: "Only check the options; change nothing, and run no node.")
+  var isDryRun = false
+
   @Option(
     help: ArgumentHelp(
       "Run only this stage of the node, with the options that the stage had on its last run.", valueName: "stage"))
@@ -50,6 +53,7 @@ struct RunCommand: ParsableCommand {
 
   func validate() throws {
     if usesSavedOptions, stage != nil { throw ValidationError("only one of --saved and --stage can be given") }
+    if isDryRun, stage != nil { throw ValidationError("only one of --dry-run and --stage can be given") }
     if !dropped.isEmpty, !usesSavedOptions, stage == nil { throw ValidationError("--without needs --saved or --stage") }
   }
 
@@ -65,10 +69,11 @@ struct RunCommand: ParsableCommand {
     }
     let command = try usesSavedOptions ? Self.parsed(addingSavedOptions(to: words)) : self
     let arguments = try command.serverArguments() + Messages.arguments
-    do { try command.check(arguments, starts: true) } catch let code as ExitCode where usesSavedOptions {
+    do { try command.check(arguments, starts: !isDryRun) } catch let code as ExitCode where usesSavedOptions {
       Messages.hint("the saved options are in \(NodeRecord(directory: try location.resolve().path).savedPath)")
       throw code
     }
+    guard !isDryRun else { return }
     if command.founding.cluster.isGiven { Signals.outliveTerminal() }
     try command.setUp(for: .run)
     if NodeLock.holder(directory: try location.resolve().path) == nil {

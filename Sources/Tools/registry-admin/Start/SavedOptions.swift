@@ -20,7 +20,7 @@ struct SavedOptions {
   private static let reserved: Set = [
     "--check", "--ready-fd", "--calls-only", "--store", "--json", "-h", "--help", "--version", "-q", "--quiet",
     "--errors",
-    "--saved", "--stage", "--without",
+    "--saved", "--stage", "--without", "--dry-run",
   ]
 
   /// The name of an option as `--without` takes it, with or without its dashes.
@@ -108,9 +108,11 @@ struct SavedOptions {
   func requireSame(as process: Int32) throws(ToolError) {
     guard old != nil || !new.options.isEmpty else { return }
     // A command line that is not a list of options counts as one without options.
-    let running = ((try? OptionList(commandLine: ProcessArguments.of(process))) ?? OptionList())
+    let running = ((try? OptionList(commandLine: ProcessArguments.of(process))) ?? OptionList()).withUnits
       .filter { !Self.reserved.contains($0.name) && ($0.name != "--sync" || new.has("--sync")) }
-    let isOfServer = { (option: OptionList.Option) in !option.actsOnStore && option.name != "--no-create" }
+    let isOfServer = { (option: OptionList.Option) in
+      !option.actsOnStore && !["--no-create", "--needs-init"].contains(option.name)
+    }
     let names = new.filter(isOfServer).names(differingFrom: running.filter(isOfServer))
     guard !names.isEmpty else { return }
     let isStaged = NodeStage.allCases.contains { $0.holder(directory: directory) != nil }

@@ -33,6 +33,8 @@ struct BatchTally {
     if first == nil { first = (line, failure.message) }
   }
 
+  var succeededCount: Int { count - failedCount }
+
   var summary: String? {
     first.map { "\(counted(failedCount, "call")) failed, the first in line \($0.line): \($0.message)" }
   }

@@ -15,8 +15,10 @@ struct CallRequest: Sendable {
   var changes: [NamedChange] = []
   /// Whether it is a `write` with `"return":true`.
   var asksForRecords = false
-  /// What the user may not have meant.
+  /// What the user may not have meant by a query.
   var warnings: [String] = []
+  /// Why a write is sent only if the user insists.
+  var doubt: String?
   /// False when carrying the call out twice would change the result.
   var isRepeatable = true
   /// The id and idempotency key for `--once`, assigned when the call enters the window.
@@ -47,6 +49,10 @@ struct InputProblem: Error, Sendable, Equatable, CustomStringConvertible {
   /// The line on which the item begins, counted from 1.
   var line: Int
   var cause: String
+  /// Whether `--force` would send the request.
+  var isDoubt = false
+
+  static let hintForDoubts = "if the input is meant as it is, --force sends it"
 
   var description: String { "line \(line) of \(StandardInput.name): \(cause)" }
 }

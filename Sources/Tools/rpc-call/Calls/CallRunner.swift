@@ -11,7 +11,7 @@ import TransportToolKit
 
 /// Makes calls in order over one connection at a time, and fails over as `RetryPolicy` says.
 ///
-/// Use it only on the main thread. Connections, replies and input arrive as events from other threads; the runner
+/// Use it on one thread at a time. Connections, replies and input arrive as events from other threads; the runner
 /// acts only on an event or when a deadline has passed. A call has one deadline for all attempts. After a run that has
 /// not thrown, another one may use the same connection.
 final class CallRunner {

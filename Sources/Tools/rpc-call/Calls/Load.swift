@@ -22,11 +22,13 @@ final class Load: Sendable {
 
   /// Nil unless the name is of use: a user at a terminal is told of the undo, and only a named write is reported as a
   /// repeat under a key that `--once` has made up.
-  init?(_ lookup: MethodLookup) {
+  ///
+  /// - Parameter mayStopMidway: whether an invalid request may end the load after some writes. Every user is then told of the undo.
+  init?(_ lookup: MethodLookup, mayStopMidway: Bool = false) {
     let (kind, settings) = (lookup.coding.kind, lookup.settings)
     let writesRecords = kind.isAboutRecords && kind.effect != .reads && !kind.changesMembers
     let resumesRun = settings.once.map { $0.isOfUser && $0.key == nil } == true
-    guard writesRecords, Terminal.errorIsTerminal || resumesRun else { return nil }
+    guard writesRecords, Terminal.errorIsTerminal || resumesRun || mayStopMidway else { return nil }
     var generator = SystemRandomNumberGenerator()
     runName = LoadName(using: &generator)
     isOfStore = settings.isOfStore
@@ -44,11 +46,13 @@ final class Load: Sendable {
 
   /// How to undo what was sent so far; nil if nobody is to be told.
   ///
-  /// - Parameter isResumed: whether requests were skipped as repeats. Only then are earlier runs a part of this load, since a
-  ///   key can be used again after it has expired.
-  func advice(isResumed: Bool) -> String? {
+  /// - Parameters:
+  ///   - isResumed: whether requests were skipped as repeats. Only then are earlier runs a part of this load, since a
+  ///     key can be used again after it has expired.
+  ///   - isHalted: whether an invalid request has ended the load.
+  func advice(isResumed: Bool, isHalted: Bool = false) -> String? {
     let servers = servers.withLock { $0 }
-    guard Terminal.errorIsTerminal, !servers.called.isEmpty else { return nil }
+    guard Terminal.errorIsTerminal || isHalted, !servers.called.isEmpty else { return nil }
     guard !servers.hasUnnamedWrites else {
       return "this load cannot be undone separately from other writes, because a server did not record which "
         + "writes belong to it; for other ways to undo writes, see \"diff\" in hdb-view(1)"

@@ -112,6 +112,12 @@ struct DatabaseCoding: MethodCoding {
     var warnings: [String] = []
     var (isRepeatable, label) = (true, JSONObject())
     switch method {
+    // Nodes take any time as text.
+    case .put(let collection) where form.isForced, .patch(let collection) where form.isForced:
+      json = collection.withDatesAsText(json)
+    default: break
+    }
+    switch method {
     case .put(let collection):
       // An id that is made here can be shown, and the put repeated. Under a key, a second run must ask for the same.
       if !countsOnce, collection.fillsKey, collection.key.contains(where: { json[$0.path]?.isNull != false }) {
@@ -142,7 +148,7 @@ struct DatabaseCoding: MethodCoding {
         }
       }
     case .program(let program):
-      _ = try definition.types.stored(json, program.requestType)
+      _ = try definition.request(json, for: program)
       isRepeatable = false
     case .get(let collection): _ = try collection.key(json)
     case .list where json["since"] != nil: _ = try json.members(Query.feedMembers)
@@ -155,7 +161,8 @@ struct DatabaseCoding: MethodCoding {
     (request.changes, request.label) = (changes, label)
     request.hasMadeKey = label.count > 0
     if case .write = method, let given { request.asksForRecords = try WrittenRecords.areAsked(in: given) }
-    request.warnings = warnings + changes.flatMap(\.warnings)
+    request.warnings = warnings
+    if !form.isForced { request.doubt = changes.lazy.compactMap(\.doubt).first }
     request.isRepeatable = isRepeatable && changes.allSatisfy(\.isRepeatable)
     return request
   }

@@ -22,10 +22,10 @@ struct NamedChange: Sendable {
   var isRepeatable: Bool { change.isRepeatable }
   var isPut: Bool { change.kind == .put }
 
-  var warnings: [String] {
-    change.fieldsThatStoreActions.map {
-      "the object in the field \($0) is stored as plain data, so any \"set\", \"add\" or "
-        + "condition in it has no effect; for compare-and-swap, write "
+  var doubt: String? {
+    change.fieldsThatStoreActions.first.map {
+      "the object in the field \($0) would be stored as plain data, so any \"set\", \"add\" or "
+        + "condition in it would have no effect; for compare-and-swap, write "
         + "\(JSON.string($0)):NEW,\"\(PatchSection.conditions.rawValue)\":{\(JSON.string($0)):{\"eq\":OLD}}"
     }
   }

@@ -17,14 +17,19 @@ struct WriteOptions: ParsableArguments {
       "Compare-and-swap: put or delete only if the record still equals this JSON.", valueName: "record"))
   var ifUnchanged: String?
 
-  @Flag(name: .customLong("return"), help: "With --wait-signed: print the records as this write has stored them.")
+  @Flag(name: .customLong("return"), help: "Print the records as this write has stored them.")
   var returns = false
+
+  @Flag(
+    name: .customLong("force"),
+    help: "Send requests that look mistaken, such as a row of totals, or a put that erases a column.")
+  var isForced = false
 
   var isGiven: Bool { isAtomic || returns || ifAbsent || ifUnchanged != nil }
 
   func form() throws(ToolError) -> WriteForm {
     guard let ifUnchanged else {
-      return WriteForm(isAtomic: isAtomic, condition: ifAbsent ? .absent : nil, returns: returns)
+      return WriteForm(isAtomic: isAtomic, condition: ifAbsent ? .absent : nil, returns: returns, isForced: isForced)
     }
     guard !ifUnchanged.isEmpty else {
       throw ToolError(
@@ -32,7 +37,8 @@ struct WriteOptions: ParsableArguments {
         hint: "if the record did not exist when you read it, use --if-absent")
     }
     do {
-      return WriteForm(condition: .unchanged(try JSON(parsingExactly: Array(ifUnchanged.utf8))), returns: returns)
+      let record = try JSON(parsingExactly: Array(ifUnchanged.utf8))
+      return WriteForm(condition: .unchanged(record), returns: returns, isForced: isForced)
     } catch {
       throw ToolError(.usage, "--if-unchanged: \(error)")
     }
@@ -49,6 +55,7 @@ struct WriteForm: Sendable {
   var isAtomic = false
   var condition: Condition?
   var returns = false
+  var isForced = false
 
   var isPlain: Bool { !isAtomic && condition == nil && !returns }
 

@@ -36,6 +36,7 @@ struct AtomicWrite {
   }
 
   static func run(_ input: RequestInput, _ lookup: MethodLookup, options: OutputOptions) throws -> ExitStatus {
+    input.restart(lookup)
     input.settle()
     var write = AtomicWrite()
     try BatchCheck.require(input, hint: "--check lists all invalid requests") { try write.add($0) }
@@ -49,7 +50,6 @@ struct AtomicWrite {
     request.isRepeatable = write.changes.allSatisfy(\.isRepeatable)
     request.asksForRecords = write.asksForRecords
     let runner = try lookup.runner()
-    try input.tellLacking { runner }
     runner.post([request])
     do { try runner.run(lookup.coding.kind, load: load, take: { try report.add($0) }) } catch let error as ToolError {
       throw report.completing(error)

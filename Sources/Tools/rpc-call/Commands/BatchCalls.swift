@@ -17,17 +17,29 @@ struct BatchCalls {
 
   func run(_ input: RequestInput) throws -> ExitStatus {
     while true {
-      input.restart(lookup.coding)
-      if lookup.coding is DatabaseCoding {
-        input.settle()
-        // A file is checked first, so that a wrong record need not leave half of it written.
-        if !keepsGoing, lookup.coding.kind.effect != .reads, let start = StandardInput.fileStart {
-          try input.checkAll(from: start)
-        }
+      // A file is checked first, so that a wrong record need not leave half of it written.
+      let kind = lookup.coding.kind
+      let checksAll = !keepsGoing && kind.isAboutRecords && kind.effect != .reads && StandardInput.fileStart != nil
+      if checksAll, !(lookup.coding is DatabaseCoding) {
+        // The first requests show whether the presumed coding fits.
+        input.restart(lookup, readsRecords: false)
+        let first = InputPart(input, count: CallRunner.maximumCallCount, keepsGoing: false)
+        if first.hasProblem, try lookup.reconsider(fitsNothing: !first.hasCall) { continue }
       }
+      input.restart(lookup)
+      if lookup.coding is DatabaseCoding { input.settle() }
+      if checksAll { try checkAll(input) }
       let first = InputPart(input, count: CallRunner.maximumCallCount, keepsGoing: keepsGoing)
       if first.hasProblem, try lookup.reconsider(fitsNothing: !first.hasCall) { continue }
       do { return try send(first, input) } catch is OtherCoding {}
+    }
+  }
+
+  private func checkAll(_ input: RequestInput) throws {
+    do { try input.checkAll() } catch var error as ToolError where !(lookup.coding is DatabaseCoding) {
+      input.settle()
+      error.hints += lookup.hints
+      throw error
     }
   }
 
@@ -38,8 +50,8 @@ struct BatchCalls {
     if settings.waitsUntilSigned, first.hasCall, kind.isAboutRecords, kind.effect != .reads, !isBlind {
       _ = try runner.ask(.status, .fresh)
     }
-    try input.tellLacking(hasEnded: first.end != nil) { runner }
-    let load = Load(lookup)
+    let mayStopMidway = StandardInput.fileStart == nil && !keepsGoing && (first.end == nil || first.hasProblem)
+    let load = Load(lookup, mayStopMidway: mayStopMidway)
     var isSettled = false
     func readOn() throws(ToolError) {
       isSettled = true

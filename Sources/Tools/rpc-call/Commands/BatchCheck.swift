@@ -14,9 +14,9 @@ struct BatchCheck {
     if lookup.presumesRegistry {
       _ = try lookup.reconsider(fitsNothing: false)
     }
-    input.restart(lookup.coding)
+    input.restart(lookup, readsRecords: false)
     if InputPart(input, count: 1, keepsGoing: false).hasProblem { _ = try lookup.reconsider(fitsNothing: true) }
-    input.restart(lookup.coding)
+    input.restart(lookup, readsRecords: lookup.hasAnswer)
     input.settle()
     let output = Output.standard()
     var (good, bad) = (0, 0)
@@ -40,11 +40,7 @@ struct BatchCheck {
         "\(counted(good, "request is", "requests are")) valid, \(counted(bad, "is", "are")) not; nothing was sent")
     }
     try output.flush()
-    if bad == 0 {
-      input.tellAccount()
-      // The requests are valid whether or not a node answers.
-      if lookup.hasAnswer { try? input.tellLacking(lookup.runner) }
-    }
+    if bad == 0 { input.tellAccount() }
     if good + bad == 0 { Messages.warning("\(StandardInput.name) contains no request") }
     if good == 0, bad > 0 { lookup.hints.forEach(Messages.hint) }
     return bad == 0 ? .success : .usage
@@ -57,13 +53,16 @@ struct BatchCheck {
     _ input: RequestInput, hint: String = "--check lists all invalid requests, and --keep-going sends the valid ones",
     take: (CallRequest) throws -> InputProblem? = { _ in nil }
   ) throws {
-    var count = 0
+    var (count, hasDoubt) = (0, false)
     while let request = try input.next() {
       guard let problem = try request.problem ?? take(request) else { continue }
-      count += 1
+      input.settle()
+      (count, hasDoubt) = (count + 1, hasDoubt || problem.isDoubt)
       if count <= shownCount { Messages.error("\(problem)") }
     }
     guard count > 0 else { return }
-    throw ToolError(.usage, "\(counted(count, "request is", "requests are")) invalid; nothing was sent", hint: hint)
+    throw ToolError(
+      .usage, "\(counted(count, "request is", "requests are")) invalid; nothing was sent",
+      hints: [hint] + (hasDoubt ? [InputProblem.hintForDoubts] : []))
   }
 }

@@ -68,7 +68,7 @@ struct BatchReport {
     if let failures = tally.summary { Messages.error(failures) }
     if let permissionHint { Messages.hint(permissionHint) }
     if let next = next(after: status) { Messages.hint(next) }
-    if let undo { Messages.note(undo) }
+    if let undo = undo() { Messages.note(undo) }
     if let sentence = summary?.sentence(isComplete: true) { Messages.note(sentence) }
     return ending(status)
   }
@@ -76,9 +76,12 @@ struct BatchReport {
   /// The reason why the batch ended matters more than the failures of single calls.
   func completing(_ error: ToolError) -> ToolError {
     noteOutcomes()
-    if let sentence = summary?.sentence(isComplete: false) { Messages.note(sentence) }
-    return ToolError(
-      ending(error.status), error.message, hints: error.hints + [next(after: error.status), undo].compactMap(\.self))
+    let isHalted = error.status == .usage && coding.kind.isAboutRecords && coding.kind.effect != .reads
+    let count = tally.succeededCount
+    let stored = isHalted && count > 0 ? "\(counted(count, "earlier request is", "earlier requests are")) stored" : nil
+    if stored == nil, let sentence = summary?.sentence(isComplete: false) { Messages.note(sentence) }
+    let hints = [stored, next(after: error.status), undo(isHalted: isHalted)]
+    return ToolError(ending(error.status), error.message, hints: error.hints + hints.compactMap(\.self))
   }
 
   /// Scripts try again after a temporary failure.
@@ -86,7 +89,9 @@ struct BatchReport {
     tally.forbidsRepeat && status == .temporary ? .integrity : status
   }
 
-  private var undo: String? { tally.mayHaveWritten ? load?.advice(isResumed: tally.hasRepeats) : nil }
+  private func undo(isHalted: Bool = false) -> String? {
+    tally.mayHaveWritten ? load?.advice(isResumed: tally.hasRepeats, isHalted: isHalted) : nil
+  }
 
   private func noteOutcomes() {
     if let repeats = tally.summaryOfRepeats { Messages.warning(repeats) }

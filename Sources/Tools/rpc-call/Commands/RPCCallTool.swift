@@ -214,7 +214,8 @@ struct RPCCallTool: ToolCommand {
     if raw { return try RawCall(settings: callSettings(once), force: binary).run() }
     let method = method ?? ""
     let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
-    let dialect = TableDialect(dialect, hasExactCells: list.list.isExact)
+    var dialect = TableDialect(dialect, hasExactCells: list.list.isExact)
+    dialect.isForced = write.isForced
     let single = try SingleRequest(method, argument: isBatch ? nil : json, dialect: dialect)
     let lookup = try MethodLookup(
       check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),

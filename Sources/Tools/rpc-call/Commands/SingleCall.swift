@@ -56,13 +56,13 @@ struct SingleCall {
     defer { source.settle() }
     while true {
       let request: CallRequest
-      do throws(ToolError) { request = try source.request(by: lookup.coding) } catch {
+      do throws(ToolError) { request = try source.request(by: lookup) } catch {
         if try lookup.reconsider(fitsNothing: true) { continue }
         throw ToolError(error.status, error.message, hints: error.hints + lookup.hints)
       }
       for warning in request.warnings { Messages.warning(warning) }
+      try source.refuseDoubts(about: request)
       let runner = try lookup.runner()
-      try source.tellLacking(runner)
       let call = try runner.call(lookup.coding.kind, request)
       if case .failure = call.result { runner.closeLink() }
       if try !lookup.reconsider(after: call.result) { return call }

@@ -14,7 +14,9 @@ struct InputPart {
       while let request = try input.next() {
         if let problem = request.problem, !keepsGoing {
           throw ToolError(
-            .usage, "\(problem)", hint: "--keep-going sends the valid requests; --check checks all and sends none")
+            .usage, "\(problem)",
+            hints: ["--keep-going sends the valid requests; --check checks all and sends none"]
+              + (problem.isDoubt ? [InputProblem.hintForDoubts] : []))
         }
         weight += request.body.count + 256
         requests.append(request)

@@ -1,6 +1,7 @@
 import ByteCoding
 import Glibc
 import JSON
+import RegistryCalls
 import SchemaJSON
 import Tables
 import ToolKit
@@ -12,12 +13,13 @@ final class RequestInput: @unchecked Sendable {
   private var coding: any MethodCoding
   private var remarks = Remarks()
   private var account = LoadAccount()
-  private var lacking: LackingFields
+  private var keys: RepeatedKeys?
+  private var erasures: ErasureCheck?
   /// The requests of a batch mostly have the same members.
   private var lastNames: [MemberName] = []
   private let dialect: TableDialect
-  /// The rest of a file that was checked as a whole. The next request is last.
-  private var checked: [CallRequest]?
+  /// The requests that were read ahead, and have passed all checks or have their problems. The next request is last.
+  private var ahead: [CallRequest] = []
 
   /// The memory for checked requests, in bytes. A larger file is read twice.
   private static let maximumCheckedSize = 64 << 20
@@ -25,26 +27,36 @@ final class RequestInput: @unchecked Sendable {
   init(_ coding: any MethodCoding, dialect: TableDialect) {
     _ = StandardInput.fileStart
     Messages.awaitTyping()
-    (self.coding, self.dialect, lacking) = (coding, dialect, LackingFields(coding))
+    (self.coding, self.dialect) = (coding, dialect)
     reader = Self.reader(for: coding, dialect)
   }
 
   private static func reader(
     for coding: any MethodCoding, _ dialect: TableDialect
   ) -> RequestReader {
+    if let start = StandardInput.fileStart { lseek(0, start, SEEK_SET) }
     let lines = RecordReader(
       descriptor: 0, name: StandardInput.name, framing: .textLines, encoding: dialect.encoding,
       limit: 2 * CallRequest.maximumSize)
-    return RequestReader(
-      LineSource(lines, name: StandardInput.name, dialect: dialect),
-      fields: coding.requestFields)
+    var reader = RequestReader(
+      LineSource(lines, name: StandardInput.name, dialect: dialect), fields: coding.requestFields)
+    // A file can be read again, so its lines need not be kept.
+    if StandardInput.fileStart != nil { reader.settle() }
+    return reader
   }
 
   /// Begins again, and forgets the warnings so far.
-  func restart(_ coding: any MethodCoding) {
-    (self.coding, remarks, account, lastNames) = (coding, Remarks(), LoadAccount(), [])
-    lacking = LackingFields(coding)
-    reader.restart(fields: coding.requestFields)
+  ///
+  /// - Parameter readsRecords: whether to ask a server for the records that puts would replace.
+  func restart(_ lookup: MethodLookup, readsRecords: Bool = true) {
+    (coding, remarks, account, lastNames, ahead) = (lookup.coding, Remarks(), LoadAccount(), [], [])
+    keys = coding.replacedCollection == nil || dialect.isForced ? nil : RepeatedKeys()
+    erasures = readsRecords && !dialect.isForced ? ErasureCheck(lookup) : nil
+    if StandardInput.fileStart == nil {
+      reader.restart(fields: coding.requestFields)
+    } else {
+      reader = Self.reader(for: coding, dialect)
+    }
   }
 
   /// Keeps the coding for good.
@@ -54,7 +66,7 @@ final class RequestInput: @unchecked Sendable {
   }
 
   /// Throws unless all requests of a file are valid. Afterwards they come again, without the same warnings.
-  func checkAll(from start: off_t) throws {
+  func checkAll() throws {
     var (requests, size) = ([CallRequest](), 0)
     try BatchCheck.require(self) { request in
       var request = request
@@ -63,29 +75,26 @@ final class RequestInput: @unchecked Sendable {
       if size <= Self.maximumCheckedSize { requests.append(request) } else { requests = [] }
       return nil
     }
-    guard size > Self.maximumCheckedSize else { return checked = requests.reversed() }
-    lseek(0, start, SEEK_SET)
+    (keys, erasures) = (nil, nil)
+    guard size > Self.maximumCheckedSize else { return ahead = requests.reversed() }
     reader = Self.reader(for: coding, dialect)
     account = LoadAccount()
-    settle()
   }
 
   /// Whether the next request will probably come without waiting.
-  var isReady: Bool { reader.isReady }
+  var isReady: Bool { !ahead.isEmpty || reader.isReady }
 
   func nextItem() throws(ToolError) -> RequestReader.Item? {
     let item = try reader.next()
     for warning in reader.takeWarnings() { remarks.warn(warning) }
     if let item { remarks.say(item.remarks, line: item.line) }
-    if let header = reader.header, case .success(let row)? = item?.content { lacking.add(row, header: header) }
     return item
   }
 
-  /// Before the requests so far are sent, or would be.
-  ///
-  /// - Parameter hasEnded: false if more may follow, unless they were checked before.
-  func tellLacking(hasEnded: Bool = true, _ runner: () throws -> CallRunner) throws {
-    if let text = try lacking.warning(runner, isWhole: hasEnded || checked != nil) { remarks.warn(text) }
+  /// What the row of a single call would erase; nil if nothing.
+  func erasure(by row: JSON) throws(ToolError) -> String? {
+    guard let erasures, let risk = erasures.risk(of: row, header: reader.header, unknown: nil) else { return nil }
+    return try erasures.causes(of: [risk])[0]
   }
 
   /// At the end of an input that is sent, or would be.
@@ -95,14 +104,28 @@ final class RequestInput: @unchecked Sendable {
   ///
   /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
   func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
-    if checked != nil { return checked?.popLast() }
-    guard let item = try nextItem() else {
-      let makesRecords = account.hasPuts || coding.replacedCollection != nil
-      if makesRecords { for warning in reader.finalWarnings { remarks.warn(warning) } }
-      return nil
-    }
+    if let request = ahead.popLast() { return request }
+    guard let first = try read(isCheck) else { return nil }
+    guard first.risk != nil, let erasures else { return first.request }
+    // The records at risk are read many at a time.
+    var rows = [first]
+    while rows.count < CallRunner.maximumCallCount, reader.isReady, let row = try read(isCheck) { rows.append(row) }
+    var causes = try erasures.causes(of: rows.compactMap(\.risk))[...]
+    ahead = rows.map { request, risk in
+      guard risk != nil, case let cause?? = causes.popFirst() else { return request }
+      var refused = CallRequest(body: [], line: request.line)
+      (refused.label, refused.problem) = (
+        request.label, InputProblem(line: Int(request.line), cause: cause, isDoubt: true)
+      )
+      return refused
+    }.reversed()
+    return ahead.popLast()
+  }
+
+  private func read(_ isCheck: Bool) throws(ToolError) -> (request: CallRequest, risk: ErasureCheck.Risk?)? {
+    guard let item = try nextItem() else { return nil }
     var request: CallRequest
-    var label = JSONObject()
+    var (label, isDoubt, risk) = (JSONObject(), item.isDoubt, ErasureCheck.Risk?.none)
     do throws(FormError) {
       let given = try item.content.get()
       let members = RequestMembers(coding.request(within: given), of: coding) { keys, fields in
@@ -113,17 +136,29 @@ final class RequestInput: @unchecked Sendable {
       }
       label = coding.label(of: members.json, within: given)
       if let cause = members.refusal { throw FormError(cause) }
-      remarks.say(members.remarks, line: item.line)
       if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
       request = try coding.request(members.json, isStrict: false)
       request.line = UInt64(item.line)
-      remarks.say(request.warnings, line: item.line)
+      if !dialect.isForced, let cause = members.doubt ?? request.doubt ?? repetition(by: request, members.json) {
+        isDoubt = true
+        throw FormError(cause)
+      }
+      remarks.say(members.remarks + request.warnings, line: item.line)
       account.add(request, members.json, coding.requestFields ?? [])
-      if reader.header == nil { lacking.add(members.json, header: nil) }
+      risk = erasures?.risk(of: members.json, header: reader.header, unknown: members.ignored)
     } catch {
-      request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)"))
+      request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)", isDoubt: isDoubt))
     }
     (request.label, request.line) = (request.label.count > 0 ? request.label : label, UInt64(item.line))
-    return request
+    return (request, risk)
+  }
+
+  /// A table, an array or a file is a set of records. JSON lines in a pipe are a stream of writes, and may change a record often.
+  private func repetition(by request: CallRequest, _ json: JSON) -> String? {
+    guard keys != nil, StandardInput.fileStart != nil || !reader.isSequence,
+      request.isRepeatable, !request.hasMadeKey, let key = request.changes.first?.target ?? json["name"]?.utf8(),
+      let line = keys?.add(request, key: key)
+    else { return nil }
+    return "line \(line) has the same key but other values, and this put would replace them"
   }
 }

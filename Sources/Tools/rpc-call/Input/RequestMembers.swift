@@ -12,6 +12,10 @@ struct RequestMembers {
   private(set) var remarks: [String] = []
   /// Why even a batch must not send the request without them.
   private(set) var refusal: String?
+  /// Why a write may have been meant otherwise.
+  private(set) var doubt: String?
+  /// The first member that is left out although its value may have been meant for a field.
+  private(set) var ignored: String?
 
   /// - Parameter match: reads the names of an object.
   init(_ json: JSON, of coding: any MethodCoding, match: ([String], [RequestField]) -> [MemberName] = MemberName.match)
@@ -38,7 +42,10 @@ struct RequestMembers {
           "there is no field \(name.text); if you meant the \".if\" or \".merge\" section of a "
           + "patch, spell it exactly so; other requests have no such sections"
       }
-      if Self.matters(name, value, fields) { remarks.append(remark) }
+      guard Self.matters(name, value, fields) else { continue }
+      remarks.append(remark)
+      if name.field == nil { ignored = ignored ?? name.text }
+      if coding.kind.effect != .reads { doubt = doubt ?? name.doubt("field") }
     }
     self.json = .object(renamed)
   }

@@ -14,6 +14,8 @@ struct SingleRequest {
   private let dialect: TableDialect
   private var argument: JSON?
   private var input: RequestInput?
+  /// The request that ``input`` has given.
+  private var row: JSON?
   private var warning: String?
 
   static let quotingHint = #"a request is a JSON object in single quotes, such as '{"FIELD":"VALUE"}'"#
@@ -29,56 +31,58 @@ struct SingleRequest {
   }
 
   /// May be asked again with another coding.
-  mutating func request(by coding: any MethodCoding) throws(ToolError) -> CallRequest {
+  mutating func request(by lookup: MethodLookup) throws(ToolError) -> CallRequest {
+    let coding = lookup.coding
     warning = nil
     if let argument { return try encode(argument, coding) }
     // A pipe that an earlier coding has read is not lost.
-    if coding.needsRequest || input != nil {
-      return try encode([S_IFREG, S_IFIFO, S_IFSOCK].contains(StandardInput.kind) ? read(coding) : .none, coding)
-    }
-    if method.hasPrefix("put-"), StandardInput.kind == S_IFIFO {
-      warning =
-        "no record was given as an argument, so an empty record is sent, and the pipe on "
-        + "standard input is ignored; pass --batch to read records from the pipe"
+    if coding.needsRequest || input != nil || method.hasPrefix("put-") && StandardInput.kind == S_IFIFO {
+      row = try [S_IFREG, S_IFIFO, S_IFSOCK].contains(StandardInput.kind) ? read(lookup) : .none
+      return try encode(row, coding)
     }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
-    var found: [UInt8]?
-    do { found = try objectInFile() } catch {
+    do { return try encode(objectInFile(), coding) } catch {
       // Without its request, a list would lack its filter. A method without fields, such as status, misses nothing.
-      guard coding.requestFields?.isEmpty ?? true else { throw error }
-      warning = "standard input is ignored: \(error)"
-    }
-    guard let text = found else { return try encode(.none, coding) }
-    if let json = try? JSON(parsingExactly: text), EntryQuery.isNeeded(method, json),
-      (try? EntryQuery.request(json)) != nil
-    {
-      return try encode(json, coding)
-    }
-    do { return try encode(JSON(parsingExactly: text), coding) } catch {
-      // The file may be meant for a later command of a script.
-      warning = "standard input is ignored: \(error)"
-      return try encode(.none, coding)
+      guard coding.requestFields?.isEmpty == false else {
+        warning = "standard input is ignored: \(error)"
+        return try encode(.none, coding)
+      }
+      let hint =
+        "the request is read from \(StandardInput.name); if that file is not meant for this call, add </dev/null"
+      throw ToolError(error.status, error.message, hints: error.hints + [hint])
     }
   }
 
-  /// The text of the file on standard input, if it is small and begins like a JSON object, or the user has named its encoding.
-  ///
-  /// - Throws: if such a file is in another encoding.
-  private func objectInFile() throws(ToolError) -> [UInt8]? {
+  /// The JSON in the file on standard input, if the file begins like an object, or the user has named its encoding. A file with
+  /// several objects is no request, and may be meant for a later command of a script.
+  private mutating func objectInFile() throws(ToolError) -> JSON? {
     if dialect.encoding == .utf8 {
-      var file = RecordReader(descriptor: 0, name: StandardInput.name, framing: .whole, limit: 1 << 16)
+      var start = [UInt8](repeating: 0, count: 1 << 16)
+      let count = max(0, pread(0, &start, start.count, 0))
       let bytesOfMarks: [UInt8] = [0xef, 0xbb, 0xbf, 0xfe, 0xff]
-      guard let bytes = try? file.next(),
-        bytes.first(where: { $0 > 0x20 && !bytesOfMarks.contains($0) }) == UInt8(ascii: "{")
-      else { return nil }
-      lseek(0, 0, SEEK_SET)
+      guard start[..<count].first(where: { $0 > 0x20 && !bytesOfMarks.contains($0) }) == UInt8(ascii: "{") else {
+        return .none
+      }
     }
-    var reader = RecordReader(descriptor: 0, name: StandardInput.name, framing: .text, encoding: dialect.encoding)
-    return try reader.next()
+    let lines = RecordReader(
+      descriptor: 0, name: StandardInput.name, framing: .textLines, encoding: dialect.encoding,
+      limit: 2 * CallRequest.maximumSize)
+    var reader = RequestReader(LineSource(lines, name: StandardInput.name, dialect: dialect), fields: nil)
+    guard let item = try reader.next() else { return .none }
+    let json: JSON
+    do { json = try item.content.get() } catch { throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))") }
+    guard case .success? = try reader.next()?.content else { return .some(json) }
+    warning = "\(StandardInput.name) is ignored, because it has several requests; pass --batch to send them"
+    return .none
   }
 
-  func tellLacking(_ runner: CallRunner) throws { try input?.tellLacking { runner } }
+  /// Refuses a write that may have been meant otherwise.
+  func refuseDoubts(about request: CallRequest) throws(ToolError) {
+    var cause = request.doubt
+    if cause == nil, let row { cause = try input?.erasure(by: row) }
+    if let cause { throw refusal(cause, hints: [InputProblem.hintForDoubts]) }
+  }
 
   /// Gives the warnings of the last reading.
   func settle() {
@@ -87,14 +91,17 @@ struct SingleRequest {
   }
 
   /// The only request on standard input; nil when there is none.
-  private mutating func read(_ coding: any MethodCoding) throws(ToolError) -> JSON? {
-    let input = input ?? RequestInput(coding, dialect: dialect)
+  private mutating func read(_ lookup: MethodLookup) throws(ToolError) -> JSON? {
+    let input = input ?? RequestInput(lookup.coding, dialect: dialect)
     self.input = input
-    input.restart(coding)
+    input.restart(lookup)
     var request = JSON?.none
     while let item = try input.nextItem() {
       switch (item.content, request) {
-      case (.failure(let error), _): throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))")
+      case (.failure(let error), _):
+        throw refusal(
+          "\(InputProblem(line: item.line, cause: "\(error)"))", hints: item.isDoubt ? [InputProblem.hintForDoubts] : []
+        )
       case (.success, .some):
         throw refusal(
           "\(StandardInput.name) has more than one request; nothing was sent",

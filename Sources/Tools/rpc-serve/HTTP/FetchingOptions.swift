@@ -24,7 +24,8 @@ struct FetchingOptions: ParsableArguments {
 
   @Option(
     name: .customLong("upstream-keep"),
-    help: ArgumentHelp("The disk space for files from the upstream hub (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The disk space for files from the upstream hub (default: 500G).", valueName: "size"),
+    transform: SizeArgument.space)
   var size: SizeArgument?
 
   /// Each of up to 240 requests to an upstream has a file, and sockets in libcurl.

@@ -49,7 +49,8 @@ struct HTTPOptions: ParsableArguments {
 
   @Option(
     name: .customLong("http-uploads"),
-    help: ArgumentHelp("The disk space for unfinished uploads of models (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The disk space for unfinished uploads of models (default: 500G).", valueName: "size"),
+    transform: SizeArgument.space)
   var uploadSize: SizeArgument?
 
   @Option(

@@ -40,11 +40,12 @@ import Testing
       curl -s --unix-socket web localhost/metrics | grep -c '^hypertools_disk_free_bytes [0-9]'
       fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'is reserved for deletions'; problems
       for n in $(seq 50); do rpc-call --server $(at a) --wait-signed put-entry "$(entries $n $n)" || echo failed; done
-      hc-drive delete --server $(at b) --yes me/m >/dev/null; echo $?
+      hc-drive delete --server $(at b) --yes me/m 2>&1 | grep -c 'pass --no-trash'
+      hc-drive delete --server $(at b) --yes --no-trash me/m >/dev/null; echo $?
       await rpc-call --server $(at b) --wait-signed put-entry "$(entries 1 1)"; await test -e b/reserve
       kill $(jobs -p); wait
       """)
-    #expect(result.lines == ["disk-low", "1", "1", "disk-full", "0"], "\(result.messages)")
+    #expect(result.lines == ["disk-low", "1", "1", "disk-full", "1", "0"], "\(result.messages)")
   }
 
   /// The write-ahead log must not take all of the room, since copying it to the database needs some.
@@ -59,7 +60,7 @@ import Testing
       }
       n=0; while put $((n += 1)) 300000 2>said; do :; done
       grep -cE 'no space left|disk is almost full' said
-      hc-drive delete -s a --yes me/m >/dev/null; echo $?
+      hc-drive delete -s a --yes --no-trash me/m >/dev/null; echo $?
       await put 0 10; kill $(jobs -p); wait
       """)
     #expect(result.lines == ["1", "0"], "\(result.messages)")

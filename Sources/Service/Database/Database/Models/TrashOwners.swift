@@ -24,6 +24,11 @@ package final class TrashOwners {
     /// Whether the recorded name leads to the owner. If only parents do, the link may come from a single version that an
     /// operator has given to another team.
     fileprivate var isLinkedByName = true
+    /// Whether only the recorded name speaks for the owner.
+    fileprivate var isGuess = false
+
+    /// Whether both the recorded name and the parents show that the deletion is of the model with this name.
+    package func isSurely(of name: String) -> Bool { isLinkedByName && !isGuess && self.name.isExactly(name) }
 
     /// The model's present or last name; for an unclear owner, the recorded name.
     package var name: String { if case .unclear = owner { item.name } else { owner.names[0] } }
@@ -69,7 +74,8 @@ package final class TrashOwners {
     let candidates = try [holders[0], moved].compactMap(\.self).filter { try mayHaveHad(item, $0) }
     let isRecordedHolder = Set(candidates) == [holders[0]]
     return Deletion(
-      item: item, owner: isRecordedHolder ? holders[0] : .unclear(candidates: candidates.flatMap(\.names)))
+      item: item, owner: isRecordedHolder ? holders[0] : .unclear(candidates: candidates.flatMap(\.names)),
+      isGuess: true)
   }
 
   private func first(of owners: [Owner], linkedWith ids: Set<VersionID>) throws -> Owner? {

@@ -125,6 +125,7 @@ extension RecordCollection {
   package func condition(
     _ field: Field, _ comparison: Criterion.Comparison, _ json: JSON
   ) throws(FormError) -> Criterion {
+    try field.requireExactBound(json)
     guard json.double != nil, let type = field.primitive?.rawValue, Field.isNumber(type), type != "float32" else {
       return Criterion(field, comparison, try value(json, of: field))
     }

@@ -54,6 +54,12 @@ extension RecordCollection {
 
     package var holdsStrings: Bool { [.string, .utf8, .ascii].contains(primitive) }
 
+    /// Refuses to compare a date with a number that does not seem to count milliseconds.
+    func requireExactBound(_ json: JSON) throws(FormError) {
+      guard primitive == .date, let number = json.integer else { return }
+      do { try DateText.requireMilliseconds(number) } catch { throw error.inside(path) }
+    }
+
     package func value(in record: Value) -> Value { below.reduce(record[first]) { $0[$1] } }
 
     /// The value as queries compare it: a missing one becomes the default of the field.

@@ -56,7 +56,11 @@ package struct Query: Sendable {
       throw FormError("gt cannot be combined with gte, and lt cannot be combined with lte")
     }
     for comparison in Criterion.Comparison.allCases {
-      if let values = try json.read(comparison.rawValue, collection.values) { bound(comparison, values) }
+      guard let values = try json.read(comparison.rawValue, collection.values) else { continue }
+      for (path, limit) in Self.flat(json[comparison.rawValue]) {
+        try (try? collection.field(path))?.requireExactBound(limit)
+      }
+      bound(comparison, values)
     }
     conditions += try json.read("where", collection.conditions) ?? []
     guard conditions.count <= max(Self.maximumConditionCount, collection.fields.count) else {

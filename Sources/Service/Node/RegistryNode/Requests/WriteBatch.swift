@@ -318,6 +318,11 @@ package struct WriteBatch {
   mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil) throws {
     if let notes, !context.isOfEntry { (notes.operation, notes.request) = (operation.kind.name, operation.json) }
     try claim(.model(operation))
+    var seen = seen
+    // A caller says only whether its deletion uses the trash. The node says for how long.
+    if let given = seen, given.expiry > 0, let lifetime = service.trashMilliseconds {
+      seen = AsSeen(given.message, given.sights, time: given.time, expiry: lifetime > 0 ? given.time + lifetime : 0)
+    }
     let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
     _ = try gate.admit(whole)
     // A publisher sends an empty move to test its permission, before it reads its files.

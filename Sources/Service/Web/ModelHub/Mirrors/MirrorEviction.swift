@@ -108,7 +108,7 @@ struct MirrorEviction {
         guard
           try access.carryOut(.moveRefs(name: name, going.map { .init($0.name, from: $0.id, to: nil) }), "the deletion")
         else { continue }
-        _ = try access.prune(name, Array(Set(going.map(\.id))))
+        _ = try access.prune(name, Array(Set(going.map(\.id))), usesTrash: false)
       }
       for commit in going.compactMap({ Mirror.commit(ofBranch: $0.name) }) {
         warn("evicted the mirrored commit \(name)@\(commit.short), to stay within --upstream-keep")

@@ -36,7 +36,15 @@ package struct NodeRecord: Sendable {
   package var originalPath: String { savedPath + ".original" }
 
   /// Nil if no options were ever saved.
-  package func saved() throws(ToolError) -> OptionList? { try OptionList(file: savedPath) }
+  package func saved() throws(ToolError) -> OptionList? {
+    let options = try OptionList(file: savedPath)
+    let header = Array("# \(Self.savedComment)\n".utf8)
+    // In a file of this release, a missing unit is a mistake of whoever has edited the file.
+    return readStateFile(savedPath, limit: header.count) == header ? options : options?.withUnits
+  }
+
+  private static let savedComment =
+    "The options of `registry-admin start` and `run --saved`, one on each line. Ages and sizes need a unit."
 
   /// - Parameter options: nil removes the file.
   package func save(_ options: OptionList?) throws(ToolError) {
@@ -44,9 +52,7 @@ package struct NodeRecord: Sendable {
       unlink(savedPath)
       return
     }
-    try options.write(
-      to: savedPath,
-      comment: "The options of `registry-admin start` and `registry-admin run --saved`, one on each line.")
+    try options.write(to: savedPath, comment: Self.savedComment)
   }
 
   // MARK: The last run
@@ -56,11 +62,13 @@ package struct NodeRecord: Sendable {
   }
 
   /// The options with which a stage last ran; nil if the stage has not run since the node last ran as one process.
-  package func lastRun(of stage: NodeStage) throws(ToolError) -> OptionList? { try OptionList(file: path(of: stage)) }
+  package func lastRun(of stage: NodeStage) throws(ToolError) -> OptionList? {
+    try OptionList(file: path(of: stage))?.withUnits
+  }
 
   /// The options with which the node last ran. For a node in stages, each option comes from the stage that is responsible for it.
   package func lastRun() throws(ToolError) -> OptionList? {
-    var all = try OptionList(file: path(of: nil))
+    var all = try OptionList(file: path(of: nil))?.withUnits
     for stage in NodeStage.allCases {
       guard let own = try lastRun(of: stage) else { continue }
       let others = (all ?? OptionList()).filter { !stage.isResponsible(for: $0.name) }
@@ -191,7 +199,7 @@ package struct NodeRecord: Sendable {
 
   private func markedProtections() throws(ToolError) -> OptionList {
     do {
-      if let noted = try OptionList(file: protectionsPath) { return noted }
+      if let noted = try OptionList(file: protectionsPath) { return noted.withUnits }
       return Protection.expected(after: try lastRun() ?? OptionList(), of: nil, before: OptionList())
     } catch {
       throw ToolError(error.status, error.message, hint: Self.damageRemedy)

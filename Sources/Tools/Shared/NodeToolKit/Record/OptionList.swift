@@ -163,6 +163,20 @@ package struct OptionList: Equatable {
     return Folder.absolute(([start[...]] + parts[(last + 1)...]).joined(separator: "/"))
   }
 
+  /// These options with the units that releases before 0.7.0 assumed, and that are now required.
+  package var withUnits: Self {
+    var list = self
+    for (index, option) in options.enumerated() {
+      guard let value = option.value, value != "0", let last = value.last else { continue }
+      if option.name == "--trash", last.isNumber || last == "m" {
+        list.options[index].value = value + (last == "m" ? "in" : "s")
+      } else if ["--keep", "--upstream-keep", "--http-uploads"].contains(option.name), Int(value) ?? .max < 1_000 {
+        list.options[index].value = value + "B"
+      }
+    }
+    return list
+  }
+
   // MARK: Files
 
   /// Nil if there is no such file.

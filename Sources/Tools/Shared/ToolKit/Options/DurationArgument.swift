@@ -3,13 +3,8 @@ public import ArgumentParser
 /// A duration on the command line: `250ms`, `5s`, `1.5m`, `2h`, `1d`. A number without a unit is in seconds.
 public struct DurationArgument: ExpressibleByArgument, Hashable, Sendable {
   public let milliseconds: Int64
-  /// The word on the command line; nil for a duration that the program has made.
-  let argument: String?
 
-  public init(milliseconds: Int64) {
-    self.milliseconds = milliseconds
-    argument = nil
-  }
+  public init(milliseconds: Int64) { self.milliseconds = milliseconds }
 
   /// Parses a duration; nil when the text is not a duration or is over 100 years.
   public init?(argument: String) {
@@ -27,11 +22,7 @@ public struct DurationArgument: ExpressibleByArgument, Hashable, Sendable {
     let value = (number * factor).rounded()
     guard value <= 100 * 366 * 86_400_000 else { return nil }
     milliseconds = Int64(value)
-    self.argument = argument
   }
-
-  public static func == (a: Self, b: Self) -> Bool { a.milliseconds == b.milliseconds }
-  public func hash(into hasher: inout Hasher) { hasher.combine(milliseconds) }
 
   public var defaultValueDescription: String { description }
 }

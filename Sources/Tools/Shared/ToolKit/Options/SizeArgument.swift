@@ -31,10 +31,11 @@ public struct SizeArgument: ExpressibleByArgument, Hashable, Sendable {
 
   public var defaultValueDescription: String { description }
 
-  /// The warning for an option that limits the space for files, if its number seems to lack a unit; otherwise nil.
-  package func doubt(asSpaceOf option: String) -> String? {
-    guard 1..<1000 ~= bytes else { return nil }
-    return "\(option) \(bytes) has no unit, so it means bytes: write \(bytes)G for gigabytes"
+  /// Parses a limit for the space of files. Whoever writes 200 means gigabytes.
+  @Sendable package static func space(_ text: String) throws -> SizeArgument {
+    guard let size = SizeArgument(argument: text) else { throw ValidationError("give a size such as 200G") }
+    guard 1..<1000 ~= size.bytes, text.last != "B" else { return size }
+    throw ValidationError("the size has no unit: write \(text)G for gigabytes, or \(text)B for bytes")
   }
 }
 

@@ -1,0 +1,90 @@
+/// The tokens of a statement, for checks that know a few shapes of expressions. This type does not parse SQL.
+struct SQLText {
+  let tokens: [SQLToken]
+  private let bytes: [UInt8]
+  /// For each parenthesis, the place of its partner.
+  private var partners: [Int: Int] = [:]
+
+  init(_ text: String) {
+    (tokens, bytes) = (SQLToken.all(in: text), Array(text.utf8))
+    var open: [Int] = []
+    for place in tokens.indices {
+      if isSymbol(place, "(") { open.append(place) }
+      if isSymbol(place, ")"), let start = open.popLast() { (partners[start], partners[place]) = (place, start) }
+    }
+  }
+
+  subscript(place: Int) -> SQLToken.Kind? { tokens.indices.contains(place) ? tokens[place].kind : nil }
+
+  /// The statement's own words for some tokens.
+  func source(_ places: ClosedRange<Int>) -> String {
+    let range = tokens[places.lowerBound].range.lowerBound..<tokens[places.upperBound].range.upperBound
+    return String(decoding: bytes[range].prefix(100), as: UTF8.self)
+  }
+
+  func partner(of place: Int) -> Int? { partners[place] }
+
+  func isWord(_ place: Int, _ words: [String]) -> Bool { words.contains { self[place] == .word($0) } }
+
+  func isSymbol(_ place: Int, _ symbols: String) -> Bool {
+    if case .symbol(let symbol)? = self[place] { symbols.unicodeScalars.contains(symbol) } else { false }
+  }
+
+  func isNumber(_ place: Int) -> Bool {
+    if case .number? = self[place] { true } else { false }
+  }
+
+  /// The texts that occur only in comparisons. One that also occurs elsewhere is rather a label, as in
+  /// `coalesce(at, 'never') = 'never'`.
+  var bounds: Set<[UInt8]> {
+    var (bounds, labels): (Set<[UInt8]>, Set<[UInt8]>) = ([], [])
+    var isInList = false
+    for place in tokens.indices {
+      guard case .text(let text)? = self[place] else {
+        if !isSymbol(place, ",") { isInList = isSymbol(place, "(") && isWord(place - 1, ["in"]) }
+        continue
+      }
+      let isBound =
+        isInList || isSymbol(place - 1, "<=>") || isSymbol(place + 1, "<=>!")
+        || isWord(place - 1, ["between", "and", "is", "when"])
+      if isBound { bounds.insert(Array(text.utf8)) } else { labels.insert(Array(text.utf8)) }
+    }
+    return bounds.subtracting(labels)
+  }
+
+  /// The places at which the other side of a comparison begins after an expression, or ends before it. The expression must
+  /// be all of its own side.
+  func comparands(of expression: ClosedRange<Int>) -> (after: Int?, before: Int?) {
+    let operators = "+-*/%&|~<=>"
+    let before = expression.lowerBound - 1
+    let after = expression.upperBound + (isWord(expression.upperBound + 1, ["collate"]) ? 3 : 1)
+    return (
+      isSymbol(before, operators) ? nil : operand(beyond: after, direction: 1),
+      isSymbol(after, operators) ? nil : operand(beyond: before, direction: -1)
+    )
+  }
+
+  private func operand(beyond place: Int, direction: Int) -> Int? {
+    if direction > 0 {
+      let word = isWord(place, ["not"]) ? place + 1 : place
+      if isWord(word, ["between"]) { return word + 1 }
+      if isWord(word, ["in"]) { return word + 2 }
+    }
+    guard isSymbol(place, "<=>!") else { return nil }
+    let next = place + direction
+    guard isSymbol(next, "<=>!") else { return next }
+    let isShift = self[place] == self[next] && !isSymbol(place, "=")
+    return isShift ? nil : next + direction
+  }
+
+  /// Whether SQLite takes the value of an expression for a number: beside an arithmetic operator, or in a sum.
+  func isCalculated(_ expression: ClosedRange<Int>) -> Bool {
+    let (before, after) = (expression.lowerBound - 1, expression.upperBound + 1)
+    // `||` and `->` bind more tightly than arithmetic.
+    guard !isSymbol(before, "|"), !isSymbol(after, "|"), !(isSymbol(after, "-") && isSymbol(after + 1, ">")) else {
+      return false
+    }
+    let isSummed = isSymbol(before, "(") && isSymbol(after, ")") && isWord(before - 1, ["sum", "avg", "total"])
+    return isSummed || isSymbol(before, "+-*/%") || isSymbol(after, "+-*/%")
+  }
+}

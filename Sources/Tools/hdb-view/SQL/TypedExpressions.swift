@@ -1,0 +1,84 @@
+/// The expressions of a statement whose values come from certain columns: the columns themselves, the functions that pass a
+/// value on, such as `max`, and the aliases of all these.
+struct TypedExpressions {
+  struct Expression {
+    let places: ClosedRange<Int>
+    /// Whether it is a column of a table, whose type and collation SQLite applies to the other side of a comparison.
+    let isColumn: Bool
+  }
+
+  private(set) var all: [Expression] = []
+  private let text: SQLText
+  private let columns: Set<[UInt8]>
+  private let functions: [String]
+  private var aliases: Set<[UInt8]> = []
+
+  private static let passingFunctions = [
+    "coalesce", "ifnull", "nullif", "max", "min", "lag", "lead", "first_value", "last_value", "nth_value",
+  ]
+
+  /// - Parameters:
+  ///   - columns: the folded names that only such columns have.
+  ///   - functions: those that give such a value whatever their arguments are.
+  init(in text: SQLText, columns: Set<[UInt8]>, functions: [String] = []) {
+    (self.text, self.columns, self.functions) = (text, columns, functions)
+    while true {
+      all = text.tokens.indices.compactMap(expression)
+      let found = Set(all.compactMap { alias(after: $0.places) })
+      guard !found.isSubset(of: aliases) else { break }
+      aliases.formUnion(found)
+    }
+    // An alias may also give such a name to another value, as in `unixepoch(at) as at`.
+    let ends = Set(all.filter { alias(after: $0.places) != nil }.map(\.places.upperBound))
+    let shadowed = text.tokens.indices.filter { text.isWord($0, ["as"]) && !ends.contains($0 - 1) }.map { text[$0 + 1] }
+    all.removeAll { found in found.places.contains { shadowed.contains(text[$0]) } }
+  }
+
+  private func alias(after places: ClosedRange<Int>) -> [UInt8]? {
+    let (before, hasKeyword) = (places.lowerBound - 1, text.isWord(places.upperBound + 1, ["as"]))
+    let place = places.upperBound + (hasKeyword ? 2 : 1)
+    guard text.isSymbol(before, ",") || text.isWord(before, ["select", "distinct"]),
+      case .name(let name)? = text[place],
+      !text.isWord(place, ["from", "asc", "desc", "end"]) || hasKeyword,
+      text.isSymbol(place + 1, ",") || text.isWord(place + 1, ["from"])
+    else { return nil }
+    return name
+  }
+
+  private func expression(at start: Int) -> Expression? {
+    if text.isSymbol(start, "(") {
+      // A name before the parenthesis would make it a call or a list.
+      if case .name? = text[start - 1], !text.isWord(start - 1, ["select", "where", "and", "or", "by", "having"]) {
+        return nil
+      }
+      guard let end = text.partner(of: start) else { return nil }
+      let isQuery = text.isWord(start + 1, ["select"])
+      guard let inner = expression(at: start + (isQuery ? 2 : 1))?.places,
+        isQuery ? text.isWord(inner.upperBound + 1, ["from"]) : inner.upperBound + 1 == end
+      else { return nil }
+      return Expression(places: start...end, isColumn: !isQuery && expression(at: start + 1)?.isColumn == true)
+    }
+    guard case .name? = text[start], !text.isSymbol(start - 1, "."), !text.isWord(start - 1, ["as"]) else { return nil }
+    if text.isSymbol(start + 1, "(") { return call(at: start) }
+    let last = text.isSymbol(start + 1, ".") ? start + 2 : start
+    guard case .name(let name)? = text[last] else { return nil }
+    if text.isWord(last, functions), text.source(last...last).utf8.contains(UInt8(ascii: "_")) {
+      return Expression(places: start...last, isColumn: false)
+    }
+    let isKeyword = text.source(last...last).lowercased() == "end" && text.tokens.contains { $0.kind == .word("case") }
+    guard !isKeyword, columns.contains(name) || aliases.contains(name) else { return nil }
+    return Expression(places: start...last, isColumn: columns.contains(name))
+  }
+
+  private func call(at start: Int) -> Expression? {
+    guard var end = text.partner(of: start + 1) else { return nil }
+    if !text.isWord(start, functions) {
+      guard text.isWord(start, Self.passingFunctions), let first = expression(at: start + 2)?.places,
+        text.isSymbol(first.upperBound + 1, ",)")
+      else { return nil }
+    }
+    if text.isWord(end + 1, ["filter"]) { end = text.partner(of: end + 2) ?? end }
+    if text.isWord(end + 1, ["over"]) { end = text.partner(of: end + 2) ?? end + 2 }
+    return Expression(places: start...end, isColumn: false)
+  }
+}
