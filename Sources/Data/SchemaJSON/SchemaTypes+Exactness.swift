@@ -68,16 +68,6 @@ extension SchemaTypes {
       guard json["port"]?.integer.flatMap({ UInt16(exactly: $0) }) != nil else {
         throw FormError("expected a number from 0 to 65535, found \(json["port"] ?? .null)").inside("port")
       }
-      try requireExact(json["host"] ?? .null, primitive: String(type.dropLast("Address".count)))
-    } else if ["hex", "base64", "ip", "ipv4"].contains(type), let text = json.string,
-      type != "ip" || !text.contains(":")
-    {
-      // These encodings skip what they cannot read.
-      func plain(_ text: String) -> String { type == "hex" ? text.lowercased() : text.filter { !"=-_+/".contains($0) } }
-      guard let coding = try? encoding(type), let read = try? coding.decode(coding.encode(.string(text))).string,
-        plain(read) != plain(text)
-      else { return }
-      throw FormError("\(text.prefix(100)) is not a valid value of the type \(type)")
     }
   }
 }

@@ -14,14 +14,15 @@ extension RecordCollection {
 
   private func requireExact(patch: JSON) throws(FormError) {
     guard let structure = types.structure(type) else { return }
-    try structure.forEachMember(of: patch) { (member, field) throws(FormError) in
+    func check(_ member: JSON, _ field: FieldDefinition) throws(FormError) {
       guard let actions = member.object, member.exactNumber == nil, takesActions(field.name) else {
         return try types.requireExact(member, of: field)
       }
       guard actions.count > 0 else { throw FormError("expected a value, or an action like {\"set\": VALUE}, found {}") }
       for (_, value) in actions { try types.requireExact(value, of: field) }
     }
-    try types.requireExact(patch[PatchSection.merge.rawValue] ?? .null, type)
+    try structure.forEachMember(of: patch, check)
+    try structure.forEachMember(of: patch[PatchSection.merge.rawValue] ?? .null, check)
     try structure.forEachMember(of: patch[PatchSection.conditions.rawValue] ?? .null) {
       (condition, field) throws(FormError) in
       for (_, value) in condition.object ?? JSONObject() { try types.requireExact(value, of: field) }

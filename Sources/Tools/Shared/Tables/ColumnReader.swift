@@ -115,7 +115,7 @@ struct ColumnReader {
       doubt = "has \(cell), but an earlier cell of this column was read in the format \(mark.other.rawValue)"
     }
     guard let reading = parts.reading(mark), let json = try? JSON(parsingExactly: reading.text) else { throw wrong }
-    if isWhole, parts.isAmbiguous, !reading.fraction.isEmpty {
+    if isWhole, parts.isAmbiguous ? !reading.fraction.isEmpty : reading.value != reading.value.rounded() {
       throw FormError("expected a whole number, but \(cell) is a fraction in the format \(mark.rawValue)")
     }
     if spelling.unit == "%", !hasPercentage, reading.value != 0 {

@@ -188,7 +188,8 @@ final class TableReader {
         + "should be separate rows, look for a stray quotation mark"
     }
     // A table may end without a line end, so a cut in its last cell cannot be refused.
-    if lines.contains(where: \.lacksEnd), !row.cells.endsQuoted, row.cells.cells.count <= columns.count,
+    if row.flaw == nil, lines.contains(where: \.lacksEnd), !row.cells.endsQuoted,
+      row.cells.cells.count <= columns.count,
       let field = fields[row.cells.cells.count - 1]
     {
       row.remarks.append(

@@ -25,6 +25,12 @@ struct TypeMistakes {
         .usage, "SQLite cannot calculate with the date \(source), and would use only its year",
         hint: "write julianday(\(source)) for days, unixepoch(\(source)) for seconds, or date(\(source), '+7 days')")
     }
+    for date in dates where text.isWord(date.places.lowerBound - 2, ["cast"]) {
+      guard text.isWord(date.places.upperBound + 2, ["date", "datetime", "timestamp"]) else { continue }
+      throw ToolError(
+        .usage, "SQLite has no type for dates, so this cast would give only the year",
+        hint: "write date(\(text.source(date.places)))")
+    }
     if let name = expressions(where: { !$0.names.isEmpty }).first(where: { text.isCalculated($0.places) }) {
       throw ToolError(
         .usage, "SQLite cannot calculate with \(text.source(name.places)), which holds the names of an enum",

@@ -31,7 +31,12 @@ struct TypedExpressions {
     // An alias may also give such a name to another value, as in `unixepoch(at) as at`.
     let ends = Set(all.filter { alias(after: $0.places) != nil }.map(\.places.upperBound))
     let shadowed = text.tokens.indices.filter { text.isWord($0, ["as"]) && !ends.contains($0 - 1) }.map { text[$0 + 1] }
-    all.removeAll { found in found.places.contains { shadowed.contains(text[$0]) } }
+    all.removeAll { found in
+      found.places.contains { place in
+        guard case .name? = text[place], !text.isSymbol(place + 1, "(") else { return false }
+        return shadowed.contains(text[place])
+      }
+    }
   }
 
   private func alias(after places: ClosedRange<Int>) -> [UInt8]? {

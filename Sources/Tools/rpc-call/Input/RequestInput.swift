@@ -50,7 +50,8 @@ final class RequestInput: @unchecked Sendable {
   /// - Parameter readsRecords: whether to ask a server for the records that puts would replace.
   func restart(_ lookup: MethodLookup, readsRecords: Bool = true) {
     (coding, remarks, account, lastNames, ahead) = (lookup.coding, Remarks(), LoadAccount(), [], [])
-    keys = coding.replacedCollection == nil || dialect.isForced ? nil : RepeatedKeys()
+    // An atomic write refuses every repeated key by itself.
+    keys = coding.replacedCollection == nil || dialect.isForced || lookup.form.isAtomic ? nil : RepeatedKeys()
     erasures = readsRecords && !dialect.isForced ? ErasureCheck(lookup) : nil
     if StandardInput.fileStart == nil {
       reader.restart(fields: coding.requestFields)

@@ -44,7 +44,7 @@ struct RequestMembers {
       }
       guard Self.matters(name, value, fields) else { continue }
       remarks.append(remark)
-      if name.field == nil { ignored = ignored ?? name.text }
+      if case .unknown = name.meaning { ignored = ignored ?? name.text }
       if coding.kind.effect != .reads { doubt = doubt ?? name.doubt("field") }
     }
     self.json = .object(renamed)
