@@ -115,7 +115,7 @@ struct ColumnReader {
       doubt = "has \(cell), but an earlier cell of this column was read in the format \(mark.other.rawValue)"
     }
     guard let reading = parts.reading(mark), let json = try? JSON(parsingExactly: reading.text) else { throw wrong }
-    if isWhole, parts.isAmbiguous ? !reading.fraction.isEmpty : reading.value != reading.value.rounded() {
+    if isWhole, doubt == nil, parts.isAmbiguous ? !reading.fraction.isEmpty : reading.value != reading.value.rounded() {
       throw FormError("expected a whole number, but \(cell) is a fraction in the format \(mark.rawValue)")
     }
     if spelling.unit == "%", !hasPercentage, reading.value != 0 {
@@ -137,7 +137,9 @@ struct ColumnReader {
     if let shown = signs.mark, shown == spelling.number ?? custom || signs.isFinal { return (shown, true) }
     guard signs.isFinal else { return nil }
     if let stored = spelling.number { return (stored, false) }
-    let isThousands = isWhole && cell.reading(custom)?.groups != nil
+    // Between semicolons, a program may write 12 as 12.000.
+    let mayBePadded = custom == .comma && assumed.mark != .comma && cell.reading(.point)?.fraction == [48, 48, 48]
+    let isThousands = isWhole && cell.reading(custom)?.groups != nil && !mayBePadded
     return isOfProgram || isThousands ? (custom, true) : (.point, false)
   }
 
