@@ -22,8 +22,10 @@ package enum DateText {
         throw wrong
       }
       throw FormError(
-        "the date \(text.prefix(100)) is ambiguous, as it may begin with the day "
-          + "or the month: write the year first, like 2012-01-31")
+        "the date \(text.prefix(100)) "
+          + (text.split(whereSeparator: "/.-".contains).prefix(2).contains { Int($0) ?? 0 > 12 }
+            ? "does not begin with its year" : "is ambiguous, as it may begin with the day or the month")
+          + ": write the year first, like 2012-01-31")
     }
     guard let mark = take("-/"), let month = digits(1...2, in: 1...12), take("-/") == mark,
       let date = digits(1...2, in: 1...days(year, month + 1) - days(year, month))
@@ -59,14 +61,24 @@ package enum DateText {
   }
 
   /// Refuses a number that more likely counts seconds, a spreadsheet's days, or years. As milliseconds, such a number is a time
-  /// within four months of 1970-01-01. Whole quarters of an hour pass, since real days of that time begin at such numbers.
+  /// within four months of 1970-01-01. Midnights pass, since real days of that time are such numbers. The digits of a
+  /// time, like 202403141030, are refused too.
   package static func requireMilliseconds(_ number: Int64) throws(FormError) {
-    let isSmall = 10_000..<10_000_000_000 ~= number.magnitude && !number.isMultiple(of: 900_000)
-    guard isSmall || 1_800..<2_100 ~= number else { return }
-    let seconds = number.magnitude < 100_000_000 ? "" : ", or as seconds \(text(number * 1_000) ?? "")"
+    let isSmall = 10_000..<10_000_000_000 ~= number.magnitude && !number.isMultiple(of: day)
+    guard isSmall || 1_800..<2_100 ~= number || isCompactTime(number) else { return }
+    let seconds = number.magnitude < 100_000_000 || !isSmall ? "" : ", or as seconds \(text(number * 1_000) ?? "")"
     throw FormError(
       "a number in a date counts milliseconds, so \(number) is \(text(number) ?? "")\(seconds); "
         + "write the date as text, like 2012-01-31")
+  }
+
+  /// Whether a number reads as a day from 1990 to 2099 and a time, without any signs between.
+  package static func isCompactTime(_ number: Int64) -> Bool {
+    let minutes = number >= 10_000_000_000_000 && number % 100 < 60 ? number / 100 : number
+    // A real day of 1976 begins at a whole quarter of an hour.
+    return 199_001_010_000..<210_000_000_000 ~= minutes && (minutes != number || !number.isMultiple(of: 900_000))
+      && 1...12 ~= minutes / 1_000_000 % 100 && 1...31 ~= minutes / 10_000 % 100 && minutes / 100 % 100 < 24
+      && minutes % 100 < 60
   }
 
   /// A time as requests take it: milliseconds, unless those would be refused.

@@ -19,7 +19,7 @@ extension SchemaTypes {
       try structure.forEachMember(of: json) { (member, field) throws(FormError) in try requireExact(member, of: field) }
     case .enumeration:
       guard json.string == nil, let keys = try? schema.enumeration(type), json != 0, json.double != nil else { return }
-      guard !keys.contains(where: { $0.value.double == json.double }) else { return }
+      guard !keys.map({ JSON($0.value).double }).contains(json.double) else { return }
       throw FormError("expected one of \(keys.map(\.key).joined(separator: ", ")), found \(json)")
     case .external, .versioned: break
     }

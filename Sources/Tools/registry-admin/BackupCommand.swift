@@ -25,7 +25,7 @@ struct BackupCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Accept a backup that lacks something, that replaces a fuller one, or whose folder has lost its disk.")
+    help: "Accept a backup that lacks something, that replaces a fuller one, or whose secrets others can read.")
   var isForced = false
 
   @Option(

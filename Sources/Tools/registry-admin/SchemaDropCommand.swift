@@ -122,7 +122,8 @@ struct SchemaDropCommand: AuditedCommand {
   private func refuseSilentMembers(at node: RegistryNode, _ live: LiveStatus?, _ plan: Plan) throws {
     let nodes = try KnownNodes(node, live)
     let silent = try node.members().filter { !$0.member.isRemoved }.map(\.key).filter {
-      nodes.presence($0) == .silent || nodes.presence($0) == .checking
+      // A node that is not running hears from nobody.
+      [.silent, .checking].contains(nodes.presence($0) ?? ($0 == node.localKey ? .up : .silent))
     }
     let texts = silent.map { key in
       "the member \(nodes.name(key) ?? KeyIdentifier.encode(key)) is silent, \(nodes.silenceText(key)): any "

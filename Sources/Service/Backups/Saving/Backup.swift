@@ -18,7 +18,7 @@ package struct Backup {
 
   /// The options of the store's node, without secrets and commands, for the manifest.
   package var nodeOptions: [String]?
-  /// Whether the user accepts a backup that lacks something, or whose place is doubtful.
+  /// Whether the user accepts a backup that lacks something, or whose secrets others can read.
   package var isForced = false
   let store: Corestore
   let directory: String
@@ -80,9 +80,15 @@ package struct Backup {
   /// Refuses a place where a file would not survive the store's disk, or would not keep its secrets.
   package func requirePlace(forFile path: String) throws {
     try requireOutsideStore(path)
-    guard !isForced else { return }
-    try BackupFolders(of: directory).requireDisk(ofFile: path)
-    try requirePrivacy(in: Folder.parent(of: path))
+    try BackupFolders(of: directory).requireFolder(ofFile: path)
+    if !isForced { try requirePrivacy(in: Folder.parent(of: path)) }
+  }
+
+  /// The same for the file to which standard output leads, if there is one.
+  package func requirePlaceOfOutput() throws {
+    guard let path = Folder.resolved("/proc/self/fd/1") else { return }
+    try requireOutsideStore(path)
+    try BackupFolders(of: directory).requireDisk(of: path)
   }
 
   /// Says what a finished file lacks, and throws if a restore would miss that.
@@ -90,7 +96,7 @@ package struct Backup {
   /// - Parameter path: nil for a stream.
   package func finish(_ file: File, at path: String?) throws {
     var folders = BackupFolders(of: directory)
-    if let path { folders.noteDisk(ofFile: path) }
+    if let path { folders.noteFolder(ofFile: path) }
     file.findings.completeness?.warnOfBackup(reporter)
     if case let missing = file.findings.missingPrograms(in: file.manifest), !missing.isEmpty {
       reporter.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
@@ -170,13 +176,12 @@ package struct Backup {
     return labels
   }
 
-  package func requireOutsideStore(_ path: String) throws {
+  func requireOutsideStore(_ path: String) throws {
     guard let place = Folder.resolved(path) ?? Folder.resolved(Folder.parent(of: path)),
       let own = Folder.resolved(directory), (place + "/").hasPrefix(own + "/")
     else { return }
-    let name = path.hasPrefix("/proc/") ? place : path
     throw BackupFailure(
-      .usage, "\(name) is inside the store, so the backup would be lost together with the store",
+      .usage, "\(path) is inside the store, so the backup would be lost together with the store",
       hint: "choose a folder on another disk")
   }
 

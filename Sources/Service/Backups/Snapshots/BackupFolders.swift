@@ -4,6 +4,7 @@ import Glibc
 import HypercoreArchive
 import JSON
 import RegistryNode
+import Remedies
 import SystemPackage
 
 /// The file `backup-folders` of a store: the folders that have had its backups. An empty mount point looks like a new
@@ -45,38 +46,62 @@ struct BackupFolders {
     BackupNotice.leave(entries.lazy.compactMap { $0.value["notice"]?.string }.first, in: Folder.parent(of: path))
   }
 
-  /// Refuses a repository that has had snapshots, and now is missing, empty, or on the disk that holds its mount point.
+  /// Refuses a path below a mount point that has had backups, and has no disk now.
+  func requireDisk(of path: String) throws(BackupFailure) {
+    let (place, point) = (Self.existingPlace(of: path) + "/", Self.mountPoint(of: path))
+    for case let earlier? in entries.map({ $0.value["mountPoint"]?.string }) where earlier.count > point.count {
+      guard [place, Folder.absolute(path) + "/"].contains(where: { $0.hasPrefix(earlier + "/") }) else { continue }
+      throw Self.refusal("no disk is mounted at \(earlier) any more, so \(path) would be on the disk below it")
+    }
+  }
+
+  /// Refuses a repository that has had snapshots, and now is missing or empty.
   func requireRepository(_ path: String) throws(BackupFailure) {
-    guard let entry = self[path] else { return }
-    try Self.requireDisk(entry, of: path)
-    let repository = try? Repository(path, .list) {}
-    guard (try? repository?.snapshots().isEmpty) != false else { return }
+    try requireDisk(of: path)
+    guard self[path] != nil, (try? Repository(path, .list) {}.snapshots().isEmpty) != false else { return }
     throw Self.refusal("\(path) held snapshots earlier, but has none now; its disk may not be mounted")
   }
 
-  /// Refuses a file in a folder whose disk is no longer mounted.
-  func requireDisk(ofFile path: String) throws(BackupFailure) {
-    if let entry = self[Self.files(beside: path)] { try Self.requireDisk(entry, of: path) }
+  /// Refuses a file whose folder has had backups, if another, empty folder stands in its place.
+  func requireFolder(ofFile path: String) throws(BackupFailure) {
+    try requireDisk(of: path)
+    let folder = Folder.parent(of: path)
+    guard let earlier = entries[Self.files(in: folder)]?["inode"]?.string, earlier != Self.inode(of: folder),
+      Folder.names(in: folder)?.isEmpty == true
+    else { return }
+    throw Self.refusal("\(folder) held backups earlier, but is another, empty folder now; its disk may not be mounted")
   }
 
-  mutating func noteDisk(ofFile path: String) {
-    let (key, point) = (Self.files(beside: path), Self.mountPoint(of: Folder.parent(of: path)))
-    if point != self[key]?.mountPoint ?? "/" { save(Entry(mountPoint: point), of: key) }
+  mutating func noteFolder(ofFile path: String) {
+    let folder = Folder.parent(of: path)
+    let entry: JSON = ["mountPoint": .string(Self.mountPoint(of: folder)), "inode": .string(Self.inode(of: folder))]
+    guard entries[Self.files(in: folder)] != entry else { return }
+    // A job may make a new folder for each backup.
+    for name in entries.keys.filter({ $0.hasSuffix("/*") }).dropLast(100) { entries[name] = .none }
+    entries[Self.files(in: folder)] = .some(entry)
+    replaceStateFile(self.path, with: JSON.object(entries).utf8())
   }
 
   /// The files of a folder share an entry, since their names often have the date.
-  private static func files(beside path: String) -> String { Folder.parent(of: path) + "/*" }
+  private static func files(in folder: String) -> String { Folder.absolute(folder) + "/*" }
 
-  private static func requireDisk(_ entry: Entry, of path: String) throws(BackupFailure) {
-    let point = mountPoint(of: path)
-    guard entry.mountPoint != point, entry.mountPoint.hasPrefix(point == "/" ? point : point + "/") else { return }
-    throw refusal("no disk is mounted at \(entry.mountPoint) any more, so \(path) would be on the disk below it")
+  private static func inode(of path: String) -> String {
+    var status = stat()
+    return stat(path, &status) == 0 ? "\(status.st_ino)" : ""
+  }
+
+  /// The path without links, or else that of its nearest folder that exists.
+  private static func existingPlace(of path: String) -> String {
+    var path = Folder.absolute(path)
+    while Folder.resolved(path) == nil, path != "/" { path = Folder.parent(of: path) }
+    return Folder.resolved(path) ?? "/"
   }
 
   private static func refusal(_ text: String) -> BackupFailure {
     BackupFailure(
       .localIO, "no backup was made: " + text,
-      hint: "mount the missing disk; to begin anew in this place, run `registry-admin backup` once with --force")
+      hint:
+        "mount the missing disk; to begin anew in this place, first run \(here: "registry-admin backup --discontinue")")
   }
 
   func forget() { unlink(path) }
@@ -86,9 +111,7 @@ struct BackupFolders {
       var status = stat()
       return stat(path, &status) == 0 ? status.st_dev : nil
     }
-    var path = Folder.absolute(folder)
-    while Folder.resolved(path) == nil, path != "/" { path = Folder.parent(of: path) }
-    var point = Folder.resolved(path) ?? "/"
+    var point = existingPlace(of: folder)
     while point != "/", device(Folder.parent(of: point)) == device(point) { point = Folder.parent(of: point) }
     return point
   }

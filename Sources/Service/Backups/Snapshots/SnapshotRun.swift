@@ -23,7 +23,7 @@ package final class SnapshotRun {
     try backup.requireOutsideStore(path)
     let (reporter, directory) = (backup.reporter, backup.directory)
     var folders = BackupFolders(of: directory)
-    if !backup.isForced { try folders.requireRepository(path) }
+    try folders.requireRepository(path)
     let repository = try Self.blaming(path, backup) { try Repository(path, .create, reporter) }
     if !backup.isForced { try backup.requirePrivacy(in: path) }
     var entry = BackupFolders.Entry(

@@ -44,9 +44,11 @@ struct JobCommands: ScheduledJobs {
     guard wasUsed, Folder.names(in: folder + "/snapshots")?.contains(where: { $0.hasSuffix(".tar.zst") }) != true else {
       return nil
     }
+    let option = "--store \(SafeText.word(Folder.absolute(store)))"
     return "the earlier snapshots are missing from the backup folder \(folder), perhaps because its disk is not "
-      + "mounted; mount the disk, or start a new series of backups with "
-      + "`registry-admin backup --store \(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
+      + "mounted; mount the disk, or start a new series of backups: run "
+      + "`registry-admin backup \(option) --discontinue`, and then "
+      + "`registry-admin backup \(option) --repository \(SafeText.word(Folder.absolute(folder)))`"
   }
 
   func backUp(store: String) -> JobResult {

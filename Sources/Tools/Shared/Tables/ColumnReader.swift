@@ -58,6 +58,7 @@ struct ColumnReader {
     switch field.cell {
     case .number(let isWhole): try number(cell, isWhole: isWhole, signs)
     case .date: try date(cell, signs)
+    case .list(.number): .value(try field.cell.value(cell), doubt: doubt(aboutItemsOf: cell))
     default: .value(try field.cell.value(cell))
     }
   }
@@ -162,6 +163,12 @@ struct ColumnReader {
     return "is a number, so \(cell) would be stored as \(JSON.double(reading.value).text()); \(adviceForCodes)"
   }
 
+  private func doubt(aboutItemsOf list: String) -> String? {
+    list.split(whereSeparator: "|;, ".contains).lazy.map(String.init).compactMap { item in
+      parts(item).flatMap { parts in parts.reading(.point).flatMap { doubt(aboutCode: item, parts, $0) } }
+    }.first
+  }
+
   // MARK: Dates
 
   private mutating func observe(date cell: String) -> Bool {
@@ -180,7 +187,9 @@ struct ColumnReader {
       guard DateText.text(count) != nil else {
         return .value(.integer(count), doubt: "is a date, but \(cell) milliseconds are beyond the year 9999")
       }
-      guard spelling.date == nil, spelling.firstYear == nil else {
+      guard spelling.date == nil, spelling.firstYear == nil, cell.utf8.count > 4 || cell == "0",
+        count != 0 || cell == "0"
+      else {
         throw FormError("expected a date, found the number \(cell)")
       }
       return .value(.integer(count))

@@ -96,7 +96,10 @@ struct NumberSurvey {
       (byValue, twins, successors) = (nil, nil, nil)
     } else if fraction.count > 1, fraction.first == 48 {
       hasHundredths = true
-    } else if twins == nil, !fraction.isEmpty, let other = byValue?.updateValue(text, forKey: value), other != text {
+    } else if twins == nil, !fraction.isEmpty, let other = byValue?.updateValue(text, forKey: value), other != text,
+      // Prices are written as 4.5 and 4.50 far more often than a version reaches 4.50.
+      fraction.first ?? 0 <= UInt8(ascii: "3")
+    {
       twins = (other, text)
     } else if !hasHundredths, versions == nil, text.hasSuffix(".9") || text.hasSuffix(".10") {
       let pair = ["\(Int(value)).9", "\(Int(value)).10"]

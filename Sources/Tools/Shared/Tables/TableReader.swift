@@ -16,7 +16,8 @@ final class TableReader {
     var flaw: FormError?
     var remarks: [String] = []
     var doubt: String?
-    var isNote = false
+    /// Whether the row is a note, unless a record follows it.
+    var mayBeNote = false
     var byteCount = 0
   }
 
@@ -39,6 +40,10 @@ final class TableReader {
   /// What the user should know about the header, and about skipped rows.
   private var warnings: [String] = []
   private let headerCells: [String]
+  /// Whether the header has quotation marks, as the tables of programs that quote all text do.
+  private let quotesAll: Bool
+  /// How many of the held rows cannot be notes.
+  private var heldRecordCount = 0
   private var readers: [ColumnReader?]
   private var signs = ColumnReader.Signs()
   private var foot: TableFoot
@@ -86,6 +91,7 @@ final class TableReader {
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     named = found.compactMap(\.self)
+    quotesAll = header.bytes.first == UInt8(ascii: "\"")
     (headerCells, foot) = (best.cells, TableFoot(width: found.count))
     readers = found.map { $0.map { ColumnReader($0, separator: best.separator) } }
     takesEmptyRows = !fields.contains(where: \.isRequired)
@@ -114,12 +120,22 @@ final class TableReader {
     return MemberName.match(texts, to: fields)
   }
 
-  /// Whether a line above the header has as many cells as a request needs, unlike a title.
+  /// Whether a line above the header has the cells of a request, unlike a title or a second header.
   func resemblesRow(_ line: LineSource.Line) -> Bool {
     var row = TableRow(separator: separator)
     row.take(line.bytes)
-    return zip(row.cells, columns).count { !$0.isEmpty && $1.field?.isRequired == true }
-      == columns.count { $0.field?.isRequired == true }
+    let cells = zip(row.cells, fields).compactMap { cell, field in field.map { (text: cell, field: $0) } }
+    guard row.cells.count >= max(2, width), cells.allSatisfy({ !$0.field.isRequired || !$0.text.isEmpty }) else {
+      return false
+    }
+    let typed = cells.compactMap { text, field -> Bool? in
+      switch field.cell {
+      case .number where !text.isEmpty: NumberCell(text, units: NumberCell.commonUnits)?.reading(.point) != nil
+      case .date where !text.isEmpty: DateCell.isoTime(text) != nil || DateCell(text) != nil
+      default: nil
+      }
+    }
+    return typed.isEmpty ? cells.allSatisfy { !$0.text.isEmpty } : typed.allSatisfy(\.self)
   }
 
   var hasRest: Bool { !held.isEmpty }
@@ -130,11 +146,13 @@ final class TableReader {
       signs.isFinal = hasEnded || heldByteCount > Self.lookaheadLimit
       if let row = held.first, hasNews || signs.isFinal, case let (isRead, item) = read(row, source.dialect), isRead {
         heldByteCount -= held.removeFirst().byteCount
+        if !row.mayBeNote { heldRecordCount -= 1 }
         if let item { return item }
         continue
       }
       if hasEnded { return nil }
-      hasNews = try hold(&source) || held.count == 1 || held.first.map { foot.mayBeTotals($0.cells.cells) } == true
+      // The first row may wait to learn whether it is the last record.
+      hasNews = try hold(&source) || heldRecordCount <= 2
     }
   }
 
@@ -160,7 +178,8 @@ final class TableReader {
       var row = Row(cells: cells, line: first.number, remarks: remarks)
       row.byteCount = others.reduce(first.bytes.count + 100) { $0 + $1.bytes.count }
       if cells.isWellFormed {
-        row.isNote = foot.isNote(cells.cells, followsGap: followsGap)
+        if foot.hasUnits(cells.cells) { row.doubt = "this row looks like the units of the columns; delete the row" }
+        row.mayBeNote = foot.mayBeNote(cells.cells, followsGap: followsGap) && !isMarkedAsRecord(cells)
         examine(&row, [first] + others, source.dialect)
       } else {
         source.putBack(others)
@@ -171,7 +190,8 @@ final class TableReader {
       }
       held.append(row)
       heldByteCount += row.byteCount
-      return row.flaw == nil && !row.isNote && observe(cells.cells)
+      if !row.mayBeNote { heldRecordCount += 1 }
+      return row.flaw == nil && observe(cells.cells)
     }
     hasEnded = true
     return true
@@ -180,9 +200,7 @@ final class TableReader {
   /// Notes what the text of a row shows, whatever its cells mean.
   private func examine(_ row: inout Row, _ lines: [LineSource.Line], _ dialect: TableDialect) {
     do { try check(row.cells, lines, mayBeShort: dialect.hasShortRows) } catch { row.flaw = error }
-    if row.isNote {
-      row.doubt = "this row looks like a note below the table, not like a record; delete the row"
-    } else if lines.count > 1, resembleRows(Array(lines.dropFirst())) {
+    if lines.count > 1, resembleRows(Array(lines.dropFirst())) {
       row.doubt =
         "lines \(row.line) to \(lines[lines.count - 1].number) are read as one row; if they "
         + "should be separate rows, look for a stray quotation mark"
@@ -213,11 +231,15 @@ final class TableReader {
   /// - Returns: whether the row need not wait for later ones, and its item unless it is skipped.
   private func read(_ row: Row, _ dialect: TableDialect) -> (isRead: Bool, item: RequestReader.Item?) {
     var found = Found(remarks: row.remarks, flaw: row.flaw, doubt: row.doubt)
-    if row.flaw == nil, !row.isNote || dialect.isForced {
+    let isFollowed = heldRecordCount > (row.mayBeNote ? 0 : 1)
+    if row.mayBeNote, !isFollowed, !dialect.isForced {
+      guard signs.isFinal else { return (false, nil) }
+      found.doubt = "this row looks like a note below the table, not like a record; delete the row"
+    } else if row.flaw == nil {
       guard convert(row.cells, into: &found) else { return (false, nil) }
       let cells = row.cells.cells
-      var totals = !dialect.isForced && foot.mayBeTotals(cells) ? foot.totals(cells, numbers: found.numbers) : nil
-      if totals == .ifLast, held.dropFirst().contains(where: { !$0.isNote }) { totals = nil }
+      var totals = dialect.isForced || isMarkedAsRecord(row.cells) ? nil : foot.totals(cells, numbers: found.numbers)
+      if totals == .ifLast, isFollowed { totals = nil }
       switch totals {
       case .ifLast where !signs.isFinal: return (false, nil)
       case .certain:
@@ -233,6 +255,11 @@ final class TableReader {
       remarks: found.remarks)
     if let doubt = found.doubt { item.doubt(doubt, isForced: dialect.isForced) }
     return (true, item)
+  }
+
+  /// Whether the first cell has quotation marks that it does not need, as a ``TableWriter`` gives it.
+  private func isMarkedAsRecord(_ row: TableRow) -> Bool {
+    row.beginsQuoted && !quotesAll && !row.cells[0].utf8.contains { $0 == separator || $0 == UInt8(ascii: "\"") }
   }
 
   func takeWarnings() -> [String] { exchange(&warnings, with: []) }

@@ -16,6 +16,9 @@ struct TableRow {
   /// Whether the last finished cell is in quotation marks, which shows that it is whole.
   private(set) var endsQuoted = false
 
+  /// Whether the first cell is in quotation marks.
+  private(set) var beginsQuoted = false
+
   init(separator: UInt8, hasExactCells: Bool = false) {
     (self.separator, self.hasExactCells) = (separator, hasExactCells)
   }
@@ -53,6 +56,7 @@ struct TableRow {
 
   private mutating func endCell() {
     if isQuoted, cell.isEmpty { emptyTexts.insert(cells.count) }
+    if cells.isEmpty { beginsQuoted = isQuoted }
     cells.append(text)
     cell.removeAll(keepingCapacity: true)
     (endsQuoted, isQuoted) = (isQuoted, false)

@@ -137,6 +137,9 @@ package struct TableSurvey {
       doubt =
         "the header looks like data, such as \(cell): if the table has no header, add a first line with column names"
     }
+    if cells.count == 1, firstRecord[cells[0]]?.string?.hasPrefix("{\"") == true {
+      doubt = "the first line is read as a header, but JSON follows it; delete the lines that are not JSON"
+    }
     let words = firstRecord[cells.first ?? ""]?.string?.split(separator: " ") ?? []
     if cells.count == 1, words.count(where: { Double($0) != nil }) > 1 {
       doubt = TableHeader.adviceForSpaces

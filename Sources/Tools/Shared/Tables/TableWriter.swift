@@ -20,7 +20,7 @@ package final class TableWriter {
   }
 
   package func write(_ record: JSON) throws(ToolError) {
-    let cells = fields.map { field -> String in
+    var cells = fields.map { field -> String in
       guard let value = record[field.name], !value.isNull else { return "" }
       let text = field.cell.cell(value)
       if text.utf8.contains(13), warned.insert(field.name).inserted {
@@ -29,6 +29,12 @@ package final class TableWriter {
             + "CSV is loaded again; to keep the values unchanged, use JSON output")
       }
       return value.double == nil ? quoted(text) : field.spelling?.cell(text, field.cell) ?? text
+    }
+    // Needless quotation marks tell a load that the row is a record.
+    if let first = cells.first, first.utf8.first != UInt8(ascii: "\""),
+      TableFoot.mayBegin(with: first, isAlone: cells.count > 1 && cells.dropFirst().allSatisfy(\.isEmpty))
+    {
+      cells[0] = "\"\(first)\""
     }
     try output.line(cells.joined(separator: ","))
   }

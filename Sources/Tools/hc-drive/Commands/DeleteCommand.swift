@@ -39,19 +39,23 @@ struct DeleteCommand: ParsableCommand {
     let subject =
       chosen.map { "\(name)@\($0.short)" + (tags.isEmpty ? "" : " (\(tags.joined(separator: ", ")))") }
       ?? "\(name) with \(counted(count, "version"))"
-    var isInTrash = false
+    var isInTrash = dryRun && !trash.erases
     if !dryRun {
       try trash.requireSpace(at: access)
       try confirmation.ask("\(trash.verb) \(subject) from all nodes")
       let before = Set(try signed.notes.trash(of: name))
+      // Whoever erases a model also means the versions of it that are in the trash.
+      let earlier =
+        try chosen == nil && trash.erases
+        ? signed.deletions(of: name, nil).filter { $0.owner == .model(name) && $0.isSurely(of: name) } : []
       try delete(name, chosen, access)
       // Even --no-trash goes by way of the trash, so a deletion that fails here, and takes effect later, can be undone.
       let after = try access.read()
       let items = try after.notes.trash(of: name).filter { item in
         try !before.contains(item) && chosen.map { try after.has("\($0)", in: item) } ?? true
       }
-      if trash.erases { try access.empty(items) }
-      isInTrash = !items.isEmpty
+      if trash.erases { try access.empty(items + earlier.map(\.item)) }
+      isInTrash = !items.isEmpty && !trash.erases
       if chosen == nil, try after.entries.get(name) != nil {
         throw ToolError(
           .temporary, "the model \(name) still exists, because somebody changed it during the deletion",
@@ -65,11 +69,11 @@ struct DeleteCommand: ParsableCommand {
         "size": .integer(Int64(byteCount)), "dryRun": .bool(dryRun),
       ])
     } else {
-      let space = trash.effect(byteCount: byteCount)
+      let space = TrashChoice.effect(byteCount: byteCount, isInTrash: isInTrash)
       try output.line(SafeText.line("\(dryRun ? "would delete" : "deleted") \(subject): \(space)"))
     }
     try output.flush()
-    if isInTrash { trash.noteTrash(of: name) }
+    if isInTrash, !dryRun { TrashChoice.noteTrash(of: name, version: chosen?.short) }
   }
 
   private func refuseBranch(of id: VersionID, _ name: String, _ signed: SignedRegistry) throws {

@@ -35,6 +35,9 @@ struct MirrorCommand: ParsableCommand {
     name: .customLong("tag"), help: ArgumentHelp("Give the version a permanent tag; repeatable.", valueName: "name"))
   var tags: [String] = []
 
+  @Flag(name: .customLong("force"), help: "Mirror a gated or private model, although all readers can then download it.")
+  var isForced = false
+
   @Argument(
     help: "OWNER/NAME or datasets/OWNER/NAME, optionally followed by @ and a branch, tag or commit (default: main).")
   var model: String
@@ -84,6 +87,13 @@ struct MirrorCommand: ParsableCommand {
     }
     let retry = Self.retry(hub.address)
     let information = try hub.information(name, revision, retry)
+    // A model that the registry has already was let in before.
+    guard try !information.isRestricted || isForced || first.has(name) else {
+      throw ToolError(
+        .refused,
+        "\(name) is gated or private at the upstream, but everyone who may read this registry could download a mirror",
+        hint: "pass --force to mirror the model anyway")
+    }
     var room: MirrorFolder?
     struct Overtaken: Error {}
     for _ in 0..<10 {
@@ -189,11 +199,6 @@ struct MirrorCommand: ParsableCommand {
 
   private func report(_ name: String, _ outcome: Publication.Outcome, _ snapshot: HubSnapshot, fetched: UInt64) throws {
     let (data, count, total) = (Output.standard(), outcome.version.files.count - 1, snapshot.list.files.count)
-    if snapshot.isRestricted {
-      Messages.warning(
-        "the upstream restricts access to \(name) (it is gated or private), but the mirror "
-          + "does not: everyone who may read this registry can download it")
-    }
     if options.json {
       try data.line([
         "name": .string(name), "commit": .string("\(snapshot.id)"), "id": .string("\(outcome.id)"),

@@ -21,7 +21,7 @@ struct PinCommand: ParsableCommand {
   @Option(
     name: .customLong("include"),
     help: ArgumentHelp(
-      "Publish the secrets and git-lfs pointers that match this pattern; repeatable.", valueName: "pattern"))
+      "Publish the secrets that match this pattern; repeatable.", valueName: "pattern"))
   var included: [String] = []
 
   @Argument(help: "The name of the model, which is created if it is missing.")
@@ -69,7 +69,7 @@ struct PinCommand: ParsableCommand {
     let leftOut = LeftOutFiles(in: drive, Exclusions(choice, in: nil))
     let paths = try drive.files().collect().map(\.path)
     try paths.forEach(leftOut.notePointer)
-    try leftOut.refusePointers()
+    if !version.allowsPointers { try leftOut.refusePointers() }
     let secrets = try paths.filter(leftOut.isSecret)
     guard let first = secrets.min() else { return }
     throw ToolError(

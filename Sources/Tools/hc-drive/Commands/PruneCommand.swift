@@ -52,11 +52,14 @@ struct PruneCommand: ParsableCommand {
       ids = try unnamed(ids, for: UInt64(age.milliseconds), access, signed)
     }
     signed.warnIfBehind()
+    var isInTrash = !trash.erases
     if !dryRun, !ids.isEmpty {
       try trash.requireSpace(at: access)
       try confirmation.ask(
         "\(trash.verb) \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
       ids = try access.prune(name, ids.reversed(), usesTrash: !trash.erases).reversed()
+      // A node may keep no trash.
+      if isInTrash, let id = ids.first { isInTrash = try !access.read().deletions(of: name, "\(id)").isEmpty }
     }
     let (output, size) = (Output.standard(), try signed.byteCount(onlyOf: Set(ids), name))
     if options.json {
@@ -71,8 +74,9 @@ struct PruneCommand: ParsableCommand {
     for id in ids { try output.line(SafeText.line("\(verb) \(name)@\(id.short)")) }
     try output.flush()
     Messages.note(
-      "\(verb) \(ids.count) of \(counted(history.count, "version")): \(trash.effect(byteCount: size))")
-    if !dryRun, !ids.isEmpty { trash.noteTrash(of: name) }
+      "\(verb) \(ids.count) of \(counted(history.count, "version")): \(TrashChoice.effect(byteCount: size, isInTrash: isInTrash))"
+    )
+    if !dryRun, !ids.isEmpty, isInTrash { TrashChoice.noteTrash(of: name, version: "ID") }
   }
 
   private func unnamed(

@@ -54,7 +54,7 @@ struct PublishCommand: ParsableCommand {
       leftOut.tell("leaving out", isPublishing: true)
       try warn(of: leftOut.secrets, in: before)
       try leftOut.refuseIgnored(beside: $0.files.keys)
-      try leftOut.refusePointers()
+      if !version.allowsPointers { try leftOut.refusePointers() }
       try check($0, hasSecrets: !leftOut.secrets.isEmpty)
     }
     try warnOfLargeFiles(in: draft.open.drive)

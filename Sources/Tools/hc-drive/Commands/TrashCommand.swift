@@ -32,8 +32,17 @@ struct TrashCommand: ParsableCommand {
     let signed = try empties ? access.readToChange() : access.readFresh()
     var items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? TrashOwners(signed.notes).deletions()
     signed.warnIfBehind()
+    var rest: ToolError?
     if empties, let name = model.map(ModelName.plain), items.contains(where: { $0.isNamed(name) }) {
-      items = try own(among: items, of: name, signed)
+      let isPresent = try signed.has(name)
+      let isOwn = { (item: TrashOwners.Deletion) in
+        item.isSurely(of: name) && (!isPresent || item.owner == .model(name))
+      }
+      if case let others = items.filter({ !isOwn($0) }), !others.isEmpty {
+        rest = try refusal(keeping: others, of: name, signed)
+      }
+      items = items.filter(isOwn)
+      if items.isEmpty, let rest { throw rest }
     }
     if empties, !items.isEmpty {
       let count = try TrashList(items, signed).versionCount()
@@ -60,21 +69,17 @@ struct TrashCommand: ParsableCommand {
     if items.isEmpty || empties {
       Messages.note(items.isEmpty ? "the trash is empty" : "the listed items were permanently deleted")
     }
+    if let rest { throw rest }
   }
 
   /// A name may have passed from one model to another, and the versions of another model must not be erased.
-  private func own(
-    among items: [TrashOwners.Deletion], of name: String, _ signed: SignedRegistry
-  ) throws -> [TrashOwners.Deletion] {
-    guard let other = items.first(where: { !$0.isSurely(of: name) }) else { return items }
-    let (own, id) = (items.filter { $0.isSurely(of: name) }, try signed.face(of: other.item)?.id.short ?? "ID")
-    let text =
-      "the trash keeps \(counted(items.count - own.count, "deletion")) that may belong to another model than \(name)"
-    let hint = "\(here: "hc-drive trash --empty \(SafeText.word("\(name)@\(id)"))") erases one of them by its id"
-    guard !own.isEmpty else { throw ToolError(.refused, text, hint: hint) }
-    Messages.warning(text)
-    Messages.hint(hint)
-    return own
+  private func refusal(
+    keeping others: [TrashOwners.Deletion], of name: String, _ signed: SignedRegistry
+  ) throws -> ToolError {
+    let id = try signed.face(of: others[0].item)?.id.short ?? "ID"
+    return ToolError(
+      .refused, "the trash keeps \(counted(others.count, "deletion")) that may belong to another model than \(name)",
+      hint: "\(here: "hc-drive trash --empty \(SafeText.word("\(name)@\(id)"))") erases one of them by its id")
   }
 }
 

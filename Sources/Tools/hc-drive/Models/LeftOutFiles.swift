@@ -11,7 +11,6 @@ final class LeftOutFiles {
   private typealias Reader = (_ file: DrivePath, _ limit: Int) throws -> (byteCount: UInt64, bytes: [UInt8])?
 
   private let read: Reader
-  private let exclusions: Exclusions
   private var filter: PublicationFilter
   /// The folders whose `.gitignore` the filter knows.
   private var visited: Set<DrivePath> = []
@@ -22,7 +21,7 @@ final class LeftOutFiles {
   private var ignored: [(file: DrivePath, place: DrivePath)] = []
 
   private init(_ exclusions: Exclusions, read: @escaping Reader) {
-    (filter, self.read, self.exclusions) = (PublicationFilter(inclusion: exclusions.inclusion), read, exclusions)
+    (filter, self.read) = (PublicationFilter(inclusion: exclusions.inclusion), read)
     filter.isDataFolder = { folder in
       try StoredData.isDataFolder(folder) { names, limit in
         try read(names.reduce(DrivePath.root) { $0.appending($1.utf8) }, limit)
@@ -83,11 +82,9 @@ final class LeftOutFiles {
     return verdict
   }
 
-  /// Notes a git-lfs pointer that nobody has asked for by name.
   func notePointer(_ file: DrivePath) throws {
     guard let byteCount = try read(file, 0)?.byteCount ?? read(file, 1_024)?.byteCount,
-      try LFSPointer.isOne(byteCount: byteCount, { _ in try read(file, 1_024)?.bytes ?? [] }),
-      exclusions.inclusion(of: file.names, isFolder: false) != .byName
+      try LFSPointer.isOne(byteCount: byteCount, { _ in try read(file, 1_024)?.bytes ?? [] })
     else { return }
     pointers.append(file)
   }
@@ -132,11 +129,11 @@ final class LeftOutFiles {
   }
 
   func refusePointers() throws(ToolError) {
-    guard let first = pointers.min() else { return }
+    guard !pointers.isEmpty else { return }
     throw ToolError(
       .refused,
       "nothing was published, because these files are git-lfs pointers, not the real contents: \(pointers.listed())",
-      hints: [LFSPointer.remedy, "or pass --include \(first.pattern) to publish such a pointer as it is"])
+      hints: [LFSPointer.remedy, "or pass --force to publish the pointers as they are"])
   }
 
   /// Refuses the files that a `.gitignore` names and no option decides on. People ignore both their passwords and

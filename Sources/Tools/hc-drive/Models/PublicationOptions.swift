@@ -30,6 +30,9 @@ struct PublicationOptions: ParsableArguments {
     help: ArgumentHelp("The author of the version (default: the user's name).", valueName: "name"))
   var author: String?
 
+  @Flag(name: .customLong("force"), help: "Publish git-lfs pointers, although they are not the real contents.")
+  var allowsPointers = false
+
   func validate() throws {
     for ref in tags + [branch] { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
     if tags.contains(branch) || tags.contains(ModelOperation.main) {

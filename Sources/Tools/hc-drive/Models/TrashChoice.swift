@@ -19,15 +19,15 @@ struct TrashChoice: ParsableArguments {
   }
 
   /// What a deletion does for the disks.
-  func effect(byteCount: UInt64) -> String {
-    "frees up to \(sizeText(byteCount)) on each node" + (erases ? "" : " once the trash is emptied")
+  static func effect(byteCount: UInt64, isInTrash: Bool) -> String {
+    "frees up to \(sizeText(byteCount)) on each node" + (isInTrash ? " once the trash is emptied" : "")
   }
 
-  func noteTrash(of name: String) {
-    guard !erases else { return }
-    let word = SafeText.word(name)
+  /// - Parameter version: nil for the whole model.
+  static func noteTrash(of name: String, version: String?) {
+    let (model, deleted) = (SafeText.word(name), SafeText.word(name + (version.map { "@" + $0 } ?? "")))
     Messages.note(
-      "the files stay in the trash until it expires, or until \(here: "hc-drive trash --empty \(word)"); "
-        + "\(here: "hc-drive undelete \(word)") restores them. --no-trash erases at once")
+      "the files stay in the trash until it expires, or until \(here: "hc-drive trash --empty \(model)"); "
+        + "\(here: "hc-drive undelete \(deleted)") restores them. Next time, --no-trash erases at once")
   }
 }

@@ -98,7 +98,8 @@ struct DiffCommand: ParsableCommand {
       }
       try writer.finish()
       if skippedCount > 0 { Messages.warning(UndoWriter.skipping(counted(skippedCount, "record"))) }
-      return try tellWriters(of: min(left, right)..<max(left, right), names, opened, state, specification)
+      return try tellWriters(
+        of: min(left, right)..<max(left, right), names, except: restored, opened, state, specification)
     }
     let writer = ChangeWriter(specification, options)
     var differs = false
@@ -152,7 +153,8 @@ struct DiffCommand: ParsableCommand {
 
   /// Says whose changes lie between two lengths. They may be those of any caller, and lengths shift until they are signed.
   private func tellWriters(
-    of blocks: Range<UInt64>, _ collections: [String]?, _ opened: OpenView, _ state: ViewState,
+    of blocks: Range<UInt64>, _ collections: [String]?, except skipped: Set<[UInt8]>, _ opened: OpenView,
+    _ state: ViewState,
     _ specification: Specification
   ) throws {
     state.warnOfCut(from: blocks.lowerBound)
@@ -163,7 +165,10 @@ struct DiffCommand: ParsableCommand {
     }
     var counts: [String: Int] = [:]
     try opened.forEach({ try changes.next().map { try AuthoredChange($0, in: state) } }) { authored in
-      guard collections?.containsExactly(authored.change.collection) != false else { return }
+      let change = authored.change
+      guard collections?.containsExactly(change.collection) != false,
+        skipped.isEmpty || Self.key(change.collection, change.value, specification).map(skipped.contains) != true
+      else { return }
       counts[authored.distinctName ?? authored.writer.map(options.text) ?? "an unknown node", default: 0] += 1
     }
     let parts = counts.sorted { $0.key < $1.key }.map { "\(counted($0.value, "change")) by \(SafeText.line($0.key))" }

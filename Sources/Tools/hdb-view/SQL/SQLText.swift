@@ -64,11 +64,19 @@ struct SQLText {
     )
   }
 
+  /// The places at which the bounds after an expression begin: one, or two after BETWEEN.
+  func bounds(after expression: ClosedRange<Int>) -> [Int] {
+    guard let first = comparands(of: expression).after else { return [] }
+    let next = (partner(of: first + 1) ?? first) + 1
+    return isWord(first - 1, ["between"]) && isWord(next, ["and"]) ? [first, next + 1] : [first]
+  }
+
   private func operand(beyond place: Int, direction: Int) -> Int? {
     if direction > 0 {
       let word = isWord(place, ["not"]) ? place + 1 : place
       if isWord(word, ["between"]) { return word + 1 }
       if isWord(word, ["in"]) { return word + 2 }
+      if isWord(word, ["is"]) { return word + (isWord(word + 1, ["not"]) ? 2 : 1) }
     }
     guard isSymbol(place, "<=>!") else { return nil }
     let next = place + direction

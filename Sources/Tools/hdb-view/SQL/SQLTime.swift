@@ -23,7 +23,7 @@ enum SQLTime {
   static func time(_ text: String) -> Int64? {
     // The caller treats any other text as text, so the reason does not matter.
     guard let number = Int64(text) else { return try? DateText.parse(text) }
-    return 0..<10_000_000_000 ~= number ? nil : number
+    return 0..<10_000_000_000 ~= number || DateText.isCompactTime(number) ? nil : number
   }
 
   static func isPlain(_ text: UnsafeRawBufferPointer) -> Bool {

@@ -12,6 +12,8 @@ struct TypeMistakes {
 
   private static let dateFunctions = ["date", "datetime", "current_date", "current_timestamp"]
 
+  private static let numberFunctions = ["julianday", "unixepoch"]
+
   /// - Parameter columns: the columns that the statement reads.
   init(_ text: SQLText, columns: [SQLTable.Column]) { (self.text, self.columns) = (text, columns) }
 
@@ -19,8 +21,8 @@ struct TypeMistakes {
     let dates = expressions(functions: Self.dateFunctions) { $0.type == .date }
     // A date may also lie inside a struct or a list.
     if columns.contains(where: { $0.type == .date || $0.type == .json }) { try refuseUnquotedDays(dates) }
-    if let date = dates.first(where: { text.isCalculated($0.places) }) {
-      let source = text.source(date.places)
+    if let places = (dates.map(\.places) + writtenDates).first(where: text.isCalculated) {
+      let source = text.source(places)
       throw ToolError(
         .usage, "SQLite cannot calculate with the date \(source), and would use only its year",
         hint: "write julianday(\(source)) for days, unixepoch(\(source)) for seconds, or date(\(source), '+7 days')")
@@ -31,14 +33,26 @@ struct TypeMistakes {
         .usage, "SQLite has no type for dates, so this cast would give only the year",
         hint: "write date(\(text.source(date.places)))")
     }
-    if let name = expressions(where: { !$0.names.isEmpty }).first(where: { text.isCalculated($0.places) }) {
+    let names = expressions { !$0.names.isEmpty }
+    if let name = names.first(where: { text.isCalculated($0.places) }) {
       throw ToolError(
         .usage, "SQLite cannot calculate with \(text.source(name.places)), which holds the names of an enum",
         hint: "use CASE to give each name a number")
     }
-    try refuseTextsBesideNumbers(dates + expressions(functions: ["strftime", "time"]) { _ in false })
+    try refuseTextsBesideNumbers(dates + names + expressions(functions: ["strftime", "time", "substr"]) { _ in false })
     try refuseNumbersBesideTexts()
     try refuseUnreadableArguments(connection)
+  }
+
+  /// Quoted days, and the calls of `strftime` that give one.
+  private var writtenDates: [ClosedRange<Int>] {
+    text.tokens.indices.compactMap { place in
+      guard case .text(let literal)? = text[place] else { return nil }
+      if text.isWord(place - 2, ["strftime"]), literal.hasPrefix("%Y-"), let end = text.partner(of: place - 1) {
+        return place - 2...end
+      }
+      return (try? DateText.parse(literal)) == nil ? nil : place...place
+    }
   }
 
   private func expressions(
@@ -52,25 +66,27 @@ struct TypeMistakes {
 
   /// SQLite takes `2012-01-31` for a subtraction, and `2012-01` too.
   private func refuseUnquotedDays(_ dates: [TypedExpressions.Expression]) throws(ToolError) {
-    let comparands = Set(dates.compactMap { text.comparands(of: $0.places).after })
+    let comparands = Set(dates.flatMap { text.bounds(after: $0.places) })
     for place in text.tokens.indices where text.isNumber(place) && text.isSymbol(place + 1, "-") {
       guard text.isNumber(place + 2) else { continue }
       let isDay = text.isSymbol(place + 3, "-") && text.isNumber(place + 4)
       let source = text.source(place...place + (isDay ? 4 : 2))
-      guard isDay || comparands.contains(place), (try? DateText.parse(isDay ? source : source + "-01")) != nil else {
-        continue
-      }
-      throw ToolError(.usage, "without quotes, \(source) is a subtraction, not a date", hint: "write '\(source)'")
+      let isISO = (try? DateText.parse(isDay ? source : source + "-01")) != nil
+      guard comparands.contains(place) ? isISO || isDay && !source.contains(" ") : isISO && isDay else { continue }
+      throw ToolError(
+        .usage, "without quotes, \(source) is a subtraction, not a date",
+        hint: "write '\(isISO ? source : "2012-01-31")'")
     }
   }
 
   /// As in `date(at) >= 20120131`.
   private func refuseTextsBesideNumbers(_ times: [TypedExpressions.Expression]) throws(ToolError) {
     for time in times where !time.isColumn {
-      let (after, before) = text.comparands(of: time.places)
+      let before = text.comparands(of: time.places).before
+      let after = text.bounds(after: time.places).first { text.isNumber($0) || text.isWord($0, Self.numberFunctions) }
       var number: Int?
       // `||` makes a text of a number, and `->>` takes it for a place in a list.
-      if let after, text.isNumber(after) || text.isWord(after, ["julianday", "unixepoch"]) {
+      if let after {
         let end = text.isNumber(after) ? after : text.partner(of: after + 1) ?? after
         if !text.isSymbol(end + 1, "|") { number = after }
       } else if let before, text.isNumber(before), !text.isSymbol(before - 1, "|>") {
@@ -85,29 +101,43 @@ struct TypeMistakes {
     }
   }
 
-  /// As in `paid = 'true'`, or `price > '1,000'`.
+  /// As in `paid = 'true'`, `price > '1,000'`, or `unixepoch(at) > '2012-01-31'`.
   private func refuseNumbersBesideTexts() throws(ToolError) {
-    for number in expressions(where: { [.boolean, .integer, .real].contains($0.type) }) where number.isColumn {
-      guard let place = text.comparands(of: number.places).after, case .text(let bound)? = text[place],
-        !bound.isEmpty, Double(bound) == nil, !text.isSymbol(place + 1, "|")
-      else { continue }
+    let columns = expressions { [.boolean, .integer, .real].contains($0.type) }.filter(\.isColumn)
+    for number in columns + expressions(functions: Self.numberFunctions, where: { _ in false }) {
+      let places = text.bounds(after: number.places) + [text.comparands(of: number.places).before].compactMap(\.self)
+      let mistake = places.first { place in
+        guard case .text(let bound)? = text[place] else {
+          return !number.isColumn && place > number.places.upperBound
+            && text.isWord(place, ["strftime", "date", "datetime"])
+            && text.partner(of: place + 1).map { !text.isCalculated(place...$0) } == true
+        }
+        // SQLite converts a text to a number only beside a column.
+        return !bound.isEmpty && (!number.isColumn || Double(bound) == nil) && !text.isSymbol(place + 1, "|")
+          && !text.isCalculated(place...place) && !(place < number.places.lowerBound && text.isSymbol(place - 1, "|>"))
+      }
+      guard let mistake else { continue }
       throw ToolError(
-        .usage, "\(text.source(number.places)) holds no text, but is compared with \(text.source(place...place))",
-        hint: "write true, false or a number like 1234.5, without quotes")
+        .usage,
+        "\(text.source(number.places)) is not text, but is compared with the text of \(text.source(mistake...mistake))",
+        hint: number.isColumn
+          ? "write true, false or a number like 1234.5, without quotes"
+          : "convert both sides in the same way, as in: unixepoch(at) >= unixepoch('2012-01-31')")
     }
   }
 
   /// SQLite's functions give NULL for a time that they cannot read, as in `date('01/31/2012')`.
   private func refuseUnreadableArguments(_ connection: SQLConnection) throws {
     for place in text.tokens.indices where text.isWord(place, ["date", "datetime", "julianday", "unixepoch"]) {
-      guard text.isSymbol(place + 1, "("), text.partner(of: place + 1) == place + 3, text[place + 2] != nil,
-        !text.isWord(place + 2, ["null"]),
-        let call = try? SQLStatement("SELECT \(text.source(place...place + 3))", connection),
-        try call.nextRow() == [.null]
+      // A call that names a column does not compile alone.
+      guard text.isSymbol(place + 1, "("), let end = text.partner(of: place + 1),
+        !(place + 2..<end).contains(where: { text.isWord($0, ["null", "select"]) }),
+        case let source = text.source(place...end),
+        let call = try? SQLStatement("SELECT \(source)", connection), try call.nextRow() == [.null]
       else { continue }
       throw ToolError(
-        .usage, "\(text.source(place...place + 3)) is NULL, because SQLite cannot read that time",
-        hint: "write a time like '2012-01-31 08:00:00', or datetime(SECONDS, 'unixepoch')")
+        .usage, "\(source) is NULL, because SQLite cannot read that time or that modifier",
+        hint: "write a time like '2012-01-31 08:00:00', a modifier like '-7 days', or datetime(SECONDS, 'unixepoch')")
     }
   }
 }

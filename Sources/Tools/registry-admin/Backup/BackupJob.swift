@@ -70,7 +70,7 @@ extension BackupCommand {
 
   private func writeFile(_ backup: Backup, _ inspector: Inspector) throws -> (file: Backup.File, path: String?) {
     if isStandardOutput {
-      try backup.requireOutsideStore("/proc/self/fd/1")
+      try backup.requirePlaceOfOutput()
       let output = Output.standard()
       let written = try backup.write(as: nil) { try output.write($0) }
       try output.flush()

@@ -54,7 +54,7 @@ struct BinaryCoding: MethodCoding {
   }
 
   var isOfRegistry: Bool { known != nil }
-  var replacedCollection: RecordCollection? { known?.name == "put-entry" ? .entries : nil }
+  var replacedCollection: RecordCollection? { ["put-entry", "ensure-entry"].contains(known?.name) ? .entries : nil }
   var furtherMembers: [String] { known?.name == EntryQuery.method ? EntryQuery.options : [] }
 
   private static func form(

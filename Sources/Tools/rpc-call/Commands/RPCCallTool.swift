@@ -216,12 +216,14 @@ struct RPCCallTool: ToolCommand {
     let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
     var dialect = TableDialect(dialect, hasExactCells: list.list.isExact)
     dialect.isForced = write.isForced
-    let single = try SingleRequest(method, argument: isBatch ? nil : json, dialect: dialect)
+    var single = try SingleRequest(method, argument: isBatch ? nil : json, dialect: dialect)
     let lookup = try MethodLookup(
       check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),
       hasRequest: isBatch || json != nil && !list.isGiven,
       rewritesKeys: output.hex)
-    if list.isGiven { return try ListCall(lookup: lookup, asked: list, options: output).run(json) }
+    if list.isGiven {
+      return try ListCall(lookup: lookup, asked: list, options: output).run(json ?? single.queryInFile())
+    }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
     let input = RequestInput(lookup.coding, dialect: dialect)
     if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run(input) }

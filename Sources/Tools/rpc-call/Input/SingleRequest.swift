@@ -48,10 +48,20 @@ struct SingleRequest {
         warning = "standard input is ignored: \(error)"
         return try encode(.none, coding)
       }
-      let hint =
-        "the request is read from \(StandardInput.name); if that file is not meant for this call, add </dev/null"
-      throw ToolError(error.status, error.message, hints: error.hints + [hint])
+      throw Self.naming(source: error)
     }
+  }
+
+  /// The text of the query to which the options of a list add: that in a file on standard input, if there is one.
+  mutating func queryInFile() throws(ToolError) -> String? {
+    guard StandardInput.fileStart == 0 else { return nil }
+    defer { lseek(0, 0, SEEK_SET) }
+    do { return try objectInFile()?.text() } catch { throw Self.naming(source: error) }
+  }
+
+  private static func naming(source error: ToolError) -> ToolError {
+    let hint = "the request is read from \(StandardInput.name); if that file is not meant for this call, add </dev/null"
+    return ToolError(error.status, error.message, hints: error.hints + [hint])
   }
 
   /// The JSON in the file on standard input, if the file begins like an object, or the user has named its encoding. A file with

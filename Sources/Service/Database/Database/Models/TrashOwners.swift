@@ -24,10 +24,10 @@ package final class TrashOwners {
     /// Whether the recorded name leads to the owner. If only parents do, the link may come from a single version that an
     /// operator has given to another team.
     fileprivate var isLinkedByName = true
-    /// Whether only the recorded name speaks for the owner.
+    /// Whether no parent leads to the owner, and the owner is not known to have had the name at the time, either.
     fileprivate var isGuess = false
 
-    /// Whether both the recorded name and the parents show that the deletion is of the model with this name.
+    /// Whether the deletion cannot be of a model with another name than this.
     package func isSurely(of name: String) -> Bool { isLinkedByName && !isGuess && self.name.isExactly(name) }
 
     /// The model's present or last name; for an unclear owner, the recorded name.
@@ -73,9 +73,10 @@ package final class TrashOwners {
     if let found { return Deletion(item: item, owner: found, isLinkedByName: near.contains(found)) }
     let candidates = try [holders[0], moved].compactMap(\.self).filter { try mayHaveHad(item, $0) }
     let isRecordedHolder = Set(candidates) == [holders[0]]
+    let isOlder = try oldestVersion(of: holders[0], deletedAs: item.name).map { $0.time <= item.time } == true
     return Deletion(
       item: item, owner: isRecordedHolder ? holders[0] : .unclear(candidates: candidates.flatMap(\.names)),
-      isGuess: true)
+      isGuess: !isRecordedHolder || !isOlder)
   }
 
   private func first(of owners: [Owner], linkedWith ids: Set<VersionID>) throws -> Owner? {
