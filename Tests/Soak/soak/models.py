@@ -180,7 +180,7 @@ def erase(caller: Caller) -> Entry | None:
         return None
     revision = caller.random.choice(versions)
     with caller.record("erase", revision.model, version=revision.version) as entry, TemporaryDirectory(dir=".") as store:
-        caller.run(entry, {0: "done", 1: "missing", 5: "refused"}, "hc-drive", "delete", "--yes",
+        caller.run(entry, {0: "done", 1: "missing", 5: "refused"}, "hc-drive", "delete", "--no-trash", "--yes",
                    f"{revision.model}@{revision.version}", "--store", store, *caller.access())
         if entry.outcome in ("done", "missing"):
             caller.known.erased.add(revision.version)
@@ -198,7 +198,7 @@ def prune(caller: Caller) -> Entry:
     with ExitStack() as stack, TemporaryDirectory(dir=".") as store:
         entries = [stack.enter_context(caller.record("erase", model, version=version)) for version in versions[:2]]
         result = caller.run(entries[0], {0: "done", 5: "refused"}, "hc-drive", "prune", model, "--keep-last", "1", "--json",
-                            "--store", store, *caller.access())
+                            "--no-trash", "--store", store, *caller.access())
         outcome = entries[0].outcome
         for entry in entries:
             # A prune that is refused may have done a part.
