@@ -154,7 +154,7 @@ import Transport
     #expect(await #expect(throws: RecordError.self) { try await misspelt.get(["id": 1]) }?.field == "onwer")
     #expect(await #expect(throws: RecordError.self) { try await narrow.get(["id": 1]) }?.field == "count")
     let refusal = await #expect(throws: RPCError.self) { try await misspelt.put(Misspelt(id: 2, onwer: "")) }
-    #expect(refusal?.cause?.message.hasPrefix("there is no field onwer") == true)
+    #expect(refusal?.cause?.message.contains("there is no field onwer") == true)
     await #expect(throws: RecordError.self) { try await node.collection("items", of: Item.self) }
     await node.stop()
   }

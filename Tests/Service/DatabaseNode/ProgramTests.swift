@@ -172,8 +172,10 @@ import Transport
     await #expect(throws: RecordError.self) {
       try await olds.put(OldItem(id: 1, owner: "cy", note: nil, parts: [Label(label: "z")]), wait: wait)
     }
-    try await olds.put(OldItem(id: 2, owner: "new", note: nil, parts: []), wait: wait)
-    #expect(try await items.get(["id": 2]) == Item(id: 2, owner: "new"))
+    // A new record has no stored value for the required field that the type lacks.
+    await #expect(throws: RPCError.self) {
+      try await olds.put(OldItem(id: 2, owner: "new", note: nil, parts: []), wait: wait)
+    }
     await node.stop()
   }
 
@@ -235,8 +237,10 @@ import Transport
     }
     let node = try await start(schema: Self.orders)
     let orders = try await node.collection("order", of: Order.self)
-    try await orders.put(Order())
+    try await orders.put(Order(extra: 7))
     #expect(try await node.call("get-order", json: ["id": 1])["at"] == 1_700_000_000_000)
+    await #expect(throws: RPCError.self) { try await orders.put(Order()) }
+    _ = try await node.call("put-order", json: ["id": 1, "at": 1_700_000_000_000])
     #expect(try await orders.get(["id": 1]) == Order())
     await node.stop()
   }

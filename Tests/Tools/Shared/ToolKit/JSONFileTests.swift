@@ -12,7 +12,7 @@ import Testing
     ("// types\n{}", "file:1: invalid JSON at byte 0: expected a value", ["JSON has no comments"]),
     ("{\n# types\n}", "file:2: invalid JSON at byte 2: expected a field name", ["JSON has no comments"]),
     ("```json\n{}\n```", "file:1: invalid JSON at byte 0: expected a value", []),
-    ("{\"a\": NaN}", "file:1: invalid JSON at byte 6: expected a value", []),
+    ("{\"a\": NaN}", "file:1: invalid JSON at byte 6: NaN is not allowed in JSON; write null for a missing number", []),
     ("{a: 1}", "file:1: invalid JSON at byte 1: expected a field name in double quotes", []),
     ("[-]", "file:1: invalid JSON at byte 2: expected a digit", []),
     ("", "file:1: invalid JSON at byte 0: the text ends where a value is expected", []),
