@@ -18,7 +18,7 @@ extension RPCCallTool: ToolHelp {
     [
       "Common options": "--store --server --identity --timeout",
       "Queries with list methods": "--where --search --sort --reverse --limit --all --count --explain",
-      "Loading many records": "--batch --check --keep-going --atomic --progress --encoding --short-rows",
+      "Loading many records": "--batch --check --keep-going --force --atomic --progress --encoding --short-rows",
       "Safe writes": "--if-absent --if-unchanged --once --idempotency-key --return",
       "Waiting for a majority": "--wait --wait-signed --consistency",
       "Output": "--csv --exact --json --hex",

@@ -44,11 +44,11 @@ struct JobCommands: ScheduledJobs {
     guard wasUsed, Folder.names(in: folder + "/snapshots")?.contains(where: { $0.hasSuffix(".tar.zst") }) != true else {
       return nil
     }
-    let option = "--store \(SafeText.word(Folder.absolute(store)))"
+    let (storeWord, folderWord) = (SafeText.word(Folder.absolute(store)), SafeText.word(Folder.absolute(folder)))
     return "the earlier snapshots are missing from the backup folder \(folder), perhaps because its disk is not "
       + "mounted; mount the disk, or start a new series of backups: run "
-      + "`registry-admin backup \(option) --discontinue`, and then "
-      + "`registry-admin backup \(option) --repository \(SafeText.word(Folder.absolute(folder)))`"
+      + "`registry-admin backup --store \(storeWord) --discontinue`, and then "
+      + "`registry-admin backup --store \(storeWord) --repository \(folderWord)`"
   }
 
   func backUp(store: String) -> JobResult {

@@ -85,7 +85,9 @@ struct TableFoot {
     let hasGap = zip(cells, filled).contains { $0.isEmpty && $1 }
     // In a table of a name and a number, a sum is too little evidence to skip a row.
     if hasLabel { return cellCount == sumCount + 1 && (hasGap || sumCount > 1) ? .certain : .likely }
-    return hasGap && cellCount <= sumCount + 1 || cells.contains(where: Self.isLabel) ? .ifLast : nil
+    // A label stands before the sums. Otherwise the third of the ids 1, 2 and 3 would look like a sum.
+    let labelCount = numbers[0] == nil ? 1 : 0
+    return hasGap && cellCount <= sumCount + labelCount || cells.contains(where: Self.isLabel) ? .ifLast : nil
   }
 
   mutating func noteTotals() { sums.section = sums.section.map { _ in 0 } }

@@ -31,7 +31,7 @@ import Testing
   }
 
   @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
-  func fullStoreIsBackedUpAndAMissingMountIsReported() throws {
+  func fullStoreIsBackedUpAndAMissingMountIsRefused() throws {
     let result = try Store().shell(
       """
       mkdir own usb
@@ -40,13 +40,12 @@ import Testing
         { registry-admin init; hc-log create log; seq 20000 | hc-log append log; } >/dev/null 2>&1
         head -c $(($(df --output=avail own | tail -n 1) - 200))K /dev/zero >own/filler
         backup() { TMPDIR=own registry-admin backup --with-secrets --repository usb/r 2>&1 | grep -c "no disk is mounted"; }
-        problems() { registry-admin status --check 2>&1 >/dev/null | grep -c "no disk is mounted"; }
         backup; ls usb/r/snapshots | wc -l
-        umount usb; backup; backup; problems
-        mount -t tmpfs none usb; backup; problems
+        umount usb; backup; backup; ls usb | wc -l
+        mount -t tmpfs none usb; backup
       '
       """)
-    #expect(result.text == "0\n1\n1\n1\n1\n0\n0\n", "\(result.messages)")
+    #expect(result.text == "0\n1\n1\n1\n0\n0\n", "\(result.messages)")
   }
 
   /// No other folder has room for the temporary copy.

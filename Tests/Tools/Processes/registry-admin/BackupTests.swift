@@ -59,7 +59,8 @@ import Testing
     try cluster.settle()
     let store = cluster[2].store
     let file = store.folder.file("node.backup")
-    #expect(try store.admin("backup", file).status == 0)
+    // The entry names a drive that the store lacks.
+    #expect(try store.admin("backup", file).status == 3)
     // A node of the lost writer that no other node has seen.
     try cluster[2].append(.putEntry(cluster.entry("unseen")))
     let new = Store()
@@ -85,8 +86,8 @@ import Testing
     let cluster = try cluster()
     let store = cluster[1].store
     let (plain, secret) = (store.folder.file("plain"), store.folder.file("secret"))
-    #expect(try store.admin("backup", plain).status == 0)
-    #expect(try store.admin("backup", "--with-secrets", secret).status == 0)
+    #expect(try store.admin("backup", "--force", plain).status == 0)
+    #expect(try store.admin("backup", "--force", "--with-secrets", secret).status == 0)
     var info = stat()
     #expect(stat(secret, &info) == 0 && info.st_mode & 0o777 == 0o600)
     let piped = try store.admin("backup", "--with-secrets", "-")

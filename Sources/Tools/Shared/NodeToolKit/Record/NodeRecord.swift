@@ -44,7 +44,7 @@ package struct NodeRecord: Sendable {
   }
 
   private static let savedComment =
-    "The options of `registry-admin start` and `run --saved`, one on each line. Ages and sizes need a unit."
+    "The options of `registry-admin start` and `registry-admin run --saved`, one on each line, with units."
 
   /// - Parameter options: nil removes the file.
   package func save(_ options: OptionList?) throws(ToolError) {
