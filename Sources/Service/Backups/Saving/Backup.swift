@@ -188,12 +188,13 @@ package struct Backup {
   /// Refuses to put secrets into a folder whose file system ignores permissions. Only a file of that system can show this.
   func requirePrivacy(in folder: String) throws {
     guard hasSecrets else { return }
-    var (template, status, outer) = (Array("\(folder)/.hypertools-XXXXXX".utf8CString), stat(), stat())
-    // The backup itself reports a folder that takes no file.
-    guard case let descriptor = mkstemp(&template), descriptor >= 0 else { return }
+    let probe = "\(folder)/.hypertools-\(UInt64.random(in: 0...UInt64.max))"
+    var (status, outer) = (stat(), stat())
+    // The backup itself reports a folder that takes no file. A mounted bucket may take only write-only files.
+    guard case let descriptor = open(probe, O_WRONLY | O_CREAT | O_EXCL, 0o600), descriptor >= 0 else { return }
     defer {
       close(descriptor)
-      unlink(template)
+      unlink(probe)
     }
     guard fstat(descriptor, &status) == 0, stat(folder, &outer) == 0, status.st_mode & 0o044 != 0,
       outer.st_mode & 0o011 != 0
