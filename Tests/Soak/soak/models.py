@@ -48,6 +48,9 @@ def publish(caller: Caller, model: str = "") -> Entry:
         store = [caller.node.store] if at_node else [f"stores/{caller.name}", *caller.access()]
         result = caller.run(entry, {0: "done", 1: "broken", 4: "broken"}, "hc-drive", "publish", "--json", folder, entry.key,
                             "--store", *store, tools=caller.node.tools if at_node else None)
+        # A real caller would have been lost with the node's machine.
+        if at_node and entry.outcome == "broken" and Path(caller.node.disk, "lost").exists():
+            entry.outcome = "unknown"
         if entry.outcome == "done":
             entry.data["version"] = result.lines()[0]["id"]
             if not model:
