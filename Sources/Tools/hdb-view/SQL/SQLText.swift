@@ -2,15 +2,21 @@
 struct SQLText {
   let tokens: [SQLToken]
   private let bytes: [UInt8]
-  /// For each parenthesis, the place of its partner.
+  /// For each parenthesis, `CASE` and `END`, the place of its partner.
   private var partners: [Int: Int] = [:]
 
   init(_ text: String) {
     (tokens, bytes) = (SQLToken.all(in: text), Array(text.utf8))
     var open: [Int] = []
     for place in tokens.indices {
-      if isSymbol(place, "(") { open.append(place) }
-      if isSymbol(place, ")"), let start = open.popLast() { (partners[start], partners[place]) = (place, start) }
+      if isSymbol(place, "(") || isKeyword(place, "case") { open.append(place) }
+      // A column may be called `end`.
+      let endsCase =
+        isKeyword(place, "end") && open.last.map { isKeyword($0, "case") } == true && !isSymbol(place - 1, ".<=>+-*/|")
+        && !isWord(place - 1, ["case", "when", "then", "else", "and", "or", "not", "is"])
+      if isSymbol(place, ")") || endsCase, let start = open.popLast() {
+        (partners[start], partners[place]) = (place, start)
+      }
     }
   }
 
@@ -25,6 +31,22 @@ struct SQLText {
   func partner(of place: Int) -> Int? { partners[place] }
 
   func isWord(_ place: Int, _ words: [String]) -> Bool { words.contains { self[place] == .word($0) } }
+
+  /// Whether a token is that word without quotes.
+  func isKeyword(_ place: Int, _ word: String) -> Bool {
+    isWord(place, [word]) && tokens[place].range.count == word.count
+  }
+
+  /// The places between two partners, without what lies between further partners.
+  func places(inside start: Int) -> [Int] {
+    guard let end = partners[start], end > start + 1 else { return [] }
+    return Array(sequence(first: start + 1) { (partners[$0] ?? $0) + 1 }.prefix { $0 < end })
+  }
+
+  /// The first places of the items of a list in parentheses.
+  func items(inside start: Int) -> [Int] {
+    [start + 1] + places(inside: start).filter { isSymbol($0, ",") }.map { $0 + 1 }
+  }
 
   func isSymbol(_ place: Int, _ symbols: String) -> Bool {
     if case .symbol(let symbol)? = self[place] { symbols.unicodeScalars.contains(symbol) } else { false }

@@ -112,6 +112,8 @@ struct TypeMistakes {
             && text.isWord(place, ["strftime", "date", "datetime"])
             && text.partner(of: place + 1).map { !text.isCalculated(place...$0) } == true
         }
+        // `coalesce(unixepoch(at), 'never') = 'never'` asks for the missing values.
+        if number.places.contains(where: { text[$0] == text[place] }) { return false }
         // SQLite converts a text to a number only beside a column.
         return !bound.isEmpty && (!number.isColumn || Double(bound) == nil) && !text.isSymbol(place + 1, "|")
           && !text.isCalculated(place...place) && !(place < number.places.lowerBound && text.isSymbol(place - 1, "|>"))

@@ -1,5 +1,5 @@
-/// The expressions of a statement whose values come from certain columns: the columns themselves, the functions that pass a
-/// value on, such as `max`, and the aliases of all these.
+/// The expressions of a statement whose values come from certain columns: the columns themselves, `CASE` and the functions
+/// that pass a value on, such as `max`, and the aliases of all these.
 struct TypedExpressions {
   struct Expression {
     let places: ClosedRange<Int>
@@ -13,8 +13,10 @@ struct TypedExpressions {
   private let functions: [String]
   private var aliases: Set<[UInt8]> = []
 
-  private static let passingFunctions = [
-    "coalesce", "ifnull", "nullif", "max", "min", "lag", "lead", "first_value", "last_value", "nth_value",
+  /// The functions whose result may be one of their arguments, with the places of those arguments.
+  private static let passingFunctions: [(names: [String], arguments: Range<Int>)] = [
+    (["coalesce", "ifnull", "max", "min"], 0..<Int.max), (["iif"], 1..<3),
+    (["nullif", "lag", "lead", "first_value", "last_value", "nth_value"], 0..<1),
   ]
 
   /// - Parameters:
@@ -24,7 +26,7 @@ struct TypedExpressions {
     (self.text, self.columns, self.functions) = (text, columns, functions)
     while true {
       all = text.tokens.indices.compactMap(expression)
-      let found = Set(all.compactMap { alias(after: $0.places) })
+      let found = Set(all.compactMap { alias(after: $0.places) } + columnsOfCommonTables)
       guard !found.isSubset(of: aliases) else { break }
       aliases.formUnion(found)
     }
@@ -50,18 +52,47 @@ struct TypedExpressions {
     return name
   }
 
+  /// The names that `WITH t(a, b) AS (SELECT …)` gives to such expressions.
+  private var columnsOfCommonTables: [[UInt8]] {
+    text.tokens.indices.flatMap { place -> [[UInt8]] in
+      guard text.isWord(place, ["as"]), text.isSymbol(place + 1, "("), text.isWord(place + 2, ["select"]),
+        let names = text.partner(of: place - 1)
+      else { return [] }
+      let first = place + (text.isWord(place + 3, ["distinct"]) ? 4 : 3)
+      return zip(text.items(inside: names), [first] + text.items(inside: place + 1).dropFirst()).compactMap {
+        guard case .name(let name)? = text[$0], isWhole($1, before: ["as", "from", "union"]) else { return nil }
+        return name
+      }
+    }
+  }
+
+  /// Whether such an expression begins at a place, and is followed by the end of its item or by one of these words.
+  private func isWhole(_ start: Int, before words: [String] = []) -> Bool {
+    guard let end = expression(at: start)?.places.upperBound else { return false }
+    return text.isSymbol(end + 1, ",)") || text.isWord(end + 1, words)
+  }
+
   private func expression(at start: Int) -> Expression? {
+    if text.isKeyword(start, "case") {
+      let results = text.places(inside: start).filter { text.isWord($0, ["then", "else"]) }
+      guard let end = text.partner(of: start),
+        results.contains(where: { isWhole($0 + 1, before: ["when", "else", "end"]) })
+      else { return nil }
+      return Expression(places: start...end, isColumn: false)
+    }
     if text.isSymbol(start, "(") {
       // A name before the parenthesis would make it a call or a list.
-      if case .name? = text[start - 1], !text.isWord(start - 1, ["select", "where", "and", "or", "by", "having"]) {
+      if case .name? = text[start - 1],
+        !text.isWord(start - 1, ["select", "where", "and", "or", "by", "having", "then", "else"])
+      {
         return nil
       }
       guard let end = text.partner(of: start) else { return nil }
       let isQuery = text.isWord(start + 1, ["select"])
-      guard let inner = expression(at: start + (isQuery ? 2 : 1))?.places,
-        isQuery ? text.isWord(inner.upperBound + 1, ["from"]) : inner.upperBound + 1 == end
+      guard let inner = expression(at: start + (isQuery ? 2 : 1)),
+        isQuery ? text.isWord(inner.places.upperBound + 1, ["from"]) : inner.places.upperBound + 1 == end
       else { return nil }
-      return Expression(places: start...end, isColumn: !isQuery && expression(at: start + 1)?.isColumn == true)
+      return Expression(places: start...end, isColumn: !isQuery && inner.isColumn)
     }
     guard case .name? = text[start], !text.isSymbol(start - 1, "."), !text.isWord(start - 1, ["as"]) else { return nil }
     if text.isSymbol(start + 1, "(") { return call(at: start) }
@@ -70,16 +101,16 @@ struct TypedExpressions {
     if text.isWord(last, functions), text.source(last...last).utf8.contains(UInt8(ascii: "_")) {
       return Expression(places: start...last, isColumn: false)
     }
-    let isKeyword = text.source(last...last).lowercased() == "end" && text.tokens.contains { $0.kind == .word("case") }
-    guard !isKeyword, columns.contains(name) || aliases.contains(name) else { return nil }
+    // The END of a CASE has a partner.
+    guard text.partner(of: last) == nil, columns.contains(name) || aliases.contains(name) else { return nil }
     return Expression(places: start...last, isColumn: columns.contains(name))
   }
 
   private func call(at start: Int) -> Expression? {
     guard var end = text.partner(of: start + 1) else { return nil }
     if !text.isWord(start, functions) {
-      guard text.isWord(start, Self.passingFunctions), let first = expression(at: start + 2)?.places,
-        text.isSymbol(first.upperBound + 1, ",)")
+      guard let passed = Self.passingFunctions.first(where: { text.isWord(start, $0.names) })?.arguments,
+        text.items(inside: start + 1).enumerated().contains(where: { passed.contains($0) && isWhole($1) })
       else { return nil }
     }
     if text.isWord(end + 1, ["filter"]) { end = text.partner(of: end + 2) ?? end }
