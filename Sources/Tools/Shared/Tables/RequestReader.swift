@@ -16,6 +16,8 @@ package struct RequestReader: ~Copyable {
     package var content: Result<JSON, FormError>
     /// What the user should know about how it was read.
     package var remarks: [String] = []
+    /// The first column that has a value in this row, and matches no member.
+    package var ignoredColumn: String?
     /// Whether the failure is only that the request may have been meant otherwise.
     package private(set) var isDoubt = false
 
@@ -68,6 +70,18 @@ package struct RequestReader: ~Copyable {
 
   /// The members that have a column; nil unless it reads a table.
   package var header: [RequestField]? { if case .table(let table) = form { table.named } else { nil } }
+
+  /// Whether the text begins like a JSON object. Waits for the first line only, since a person may have typed an empty one.
+  package mutating func beginsWithObject() throws(ToolError) -> Bool {
+    while let line = try source.next() {
+      if let start = line.indentation {
+        source.putBack([line])
+        return line.bytes[start] == UInt8(ascii: "{")
+      }
+      guard source.isReady else { break }
+    }
+    return false
+  }
 
   /// Whether ``next()`` will probably return without waiting.
   package var isReady: Bool {

@@ -252,7 +252,7 @@ final class TableReader {
     }
     var item = RequestReader.Item(
       line: row.line, content: found.flaw.map { .failure($0) } ?? .success(.object(found.object)),
-      remarks: found.remarks)
+      remarks: found.remarks, ignoredColumn: found.ignoredColumn)
     if let doubt = found.doubt { item.doubt(doubt, isForced: dialect.isForced) }
     return (true, item)
   }
@@ -295,6 +295,7 @@ final class TableReader {
     var flaw: FormError?
     var doubt: String?
     var object = JSONObject()
+    var ignoredColumn: String?
     /// For each column.
     var numbers: [Double?] = []
   }
@@ -347,6 +348,8 @@ final class TableReader {
       found.doubt = found.doubt ?? doubt
     } else if let remark = remarks[place] {
       found.remarks.append(remark)
+      // A column without a name holds the row numbers of pandas or R.
+      if !name.isEmpty { found.ignoredColumn = found.ignoredColumn ?? name }
     }
   }
 }

@@ -21,6 +21,7 @@ struct NamedChange: Sendable {
 
   var isRepeatable: Bool { change.isRepeatable }
   var isPut: Bool { change.kind == .put }
+  var isPatch: Bool { change.kind == .patch }
 
   var doubt: String? {
     change.fieldsThatStoreActions.first.map {

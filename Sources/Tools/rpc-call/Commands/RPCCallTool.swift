@@ -217,12 +217,13 @@ struct RPCCallTool: ToolCommand {
     var dialect = TableDialect(dialect, hasExactCells: list.list.isExact)
     dialect.isForced = write.isForced
     var single = try SingleRequest(method, argument: isBatch ? nil : json, dialect: dialect)
+    if !isBatch { try single.takeQueryFromPipe() }
     let lookup = try MethodLookup(
       check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),
       hasRequest: isBatch || json != nil && !list.isGiven,
       rewritesKeys: output.hex)
     if list.isGiven {
-      return try ListCall(lookup: lookup, asked: list, options: output).run(json ?? single.queryInFile())
+      return try ListCall(lookup: lookup, asked: list, options: output).run(single.query())
     }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
     let input = RequestInput(lookup.coding, dialect: dialect)

@@ -35,11 +35,7 @@ final class RequestInput: @unchecked Sendable {
     for coding: any MethodCoding, _ dialect: TableDialect
   ) -> RequestReader {
     if let start = StandardInput.fileStart { lseek(0, start, SEEK_SET) }
-    let lines = RecordReader(
-      descriptor: 0, name: StandardInput.name, framing: .textLines, encoding: dialect.encoding,
-      limit: 2 * CallRequest.maximumSize)
-    var reader = RequestReader(
-      LineSource(lines, name: StandardInput.name, dialect: dialect), fields: coding.requestFields)
+    var reader = StandardInput.reader(fields: coding.requestFields, dialect)
     // A file can be read again, so its lines need not be kept.
     if StandardInput.fileStart != nil { reader.settle() }
     return reader
@@ -140,7 +136,11 @@ final class RequestInput: @unchecked Sendable {
       if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
       request = try coding.request(members.json, isStrict: false)
       request.line = UInt64(item.line)
-      if !dialect.isForced, let cause = members.doubt ?? request.doubt ?? repetition(by: request, members.json) {
+      let ignored = item.ignoredColumn ?? members.ignored
+      if !dialect.isForced,
+        let cause = members.doubt ?? request.doubt ?? omission(of: ignored, from: request)
+          ?? repetition(by: request, members.json)
+      {
         isDoubt = true
         throw FormError(cause)
       }
@@ -152,6 +152,14 @@ final class RequestInput: @unchecked Sendable {
     }
     (request.label, request.line) = (request.label.count > 0 ? request.label : label, UInt64(item.line))
     return (request, risk)
+  }
+
+  /// A patch may name any of the fields, so a renamed column leaves no gap by which to notice the lost change.
+  private func omission(of name: String?, from request: CallRequest) -> String? {
+    guard let name, request.changes.first?.isPatch == true, reader.header?.count != coding.requestFields?.count else {
+      return nil
+    }
+    return "\"\(name.prefix(100))\" matches no field, so this patch would leave that value out"
   }
 
   /// A table, an array or a file is a set of records. JSON lines in a pipe are a stream of writes, and may change a record often.

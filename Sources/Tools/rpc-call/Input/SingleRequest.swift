@@ -8,7 +8,7 @@ import ToolKit
 /// Finds the request of a single call: in the argument, or else on standard input.
 ///
 /// A call that can do without a request must not wait for input, nor use up that of a loop around it. So it looks only
-/// at a file that nobody has begun to read, and leaves it unread.
+/// at a file that nobody has begun to read, and leaves it unread. A list also reads a pipe of its own.
 struct SingleRequest {
   private let method: String
   private let dialect: TableDialect
@@ -27,6 +27,15 @@ struct SingleRequest {
       // A shell takes the double quotes out of JSON that is not in single quotes.
       let wasQuoted = argument.hasPrefix("{") && argument.contains("\"")
       throw refusal("\(error)", hints: wasQuoted ? [] : [Self.quotingHint])
+    }
+  }
+
+  /// Without its query, a list would print all records.
+  mutating func takeQueryFromPipe() throws(ToolError) {
+    guard argument == .none, method.hasPrefix("list-"), StandardInput.isFedByPipe else { return }
+    var reader = StandardInput.reader(fields: nil, dialect)
+    do { if try reader.beginsWithObject() { argument = try onlyObject(in: &reader) } } catch {
+      throw Self.naming(source: error)
     }
   }
 
@@ -52,20 +61,20 @@ struct SingleRequest {
     }
   }
 
-  /// The text of the query to which the options of a list add: that in a file on standard input, if there is one.
-  mutating func queryInFile() throws(ToolError) -> String? {
-    guard StandardInput.fileStart == 0 else { return nil }
+  /// The text of the query to which the options of a list add, if there is one.
+  mutating func query() throws(ToolError) -> String? {
+    guard argument == .none, StandardInput.fileStart == 0 else { return argument?.text() }
     defer { lseek(0, 0, SEEK_SET) }
     do { return try objectInFile()?.text() } catch { throw Self.naming(source: error) }
   }
 
   private static func naming(source error: ToolError) -> ToolError {
-    let hint = "the request is read from \(StandardInput.name); if that file is not meant for this call, add </dev/null"
+    let hint =
+      "the request is read from \(StandardInput.name); if that input is not meant for this call, add </dev/null"
     return ToolError(error.status, error.message, hints: error.hints + [hint])
   }
 
-  /// The JSON in the file on standard input, if the file begins like an object, or the user has named its encoding. A file with
-  /// several objects is no request, and may be meant for a later command of a script.
+  /// The JSON in the file on standard input, if the file begins like an object, or the user has named its encoding.
   private mutating func objectInFile() throws(ToolError) -> JSON? {
     if dialect.encoding == .utf8 {
       var start = [UInt8](repeating: 0, count: 1 << 16)
@@ -75,15 +84,19 @@ struct SingleRequest {
         return .none
       }
     }
-    let lines = RecordReader(
-      descriptor: 0, name: StandardInput.name, framing: .textLines, encoding: dialect.encoding,
-      limit: 2 * CallRequest.maximumSize)
-    var reader = RequestReader(LineSource(lines, name: StandardInput.name, dialect: dialect), fields: nil)
+    var reader = StandardInput.reader(fields: nil, dialect)
+    return try onlyObject(in: &reader)
+  }
+
+  /// A file with several objects is no request, and may be meant for a later command of a script.
+  private mutating func onlyObject(in reader: inout RequestReader) throws(ToolError) -> JSON? {
     guard let item = try reader.next() else { return .none }
     let json: JSON
     do { json = try item.content.get() } catch { throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))") }
     guard case .success? = try reader.next()?.content else { return .some(json) }
-    warning = "\(StandardInput.name) is ignored, because it has several requests; pass --batch to send them"
+    let cause = "has several requests; pass --batch to send them"
+    guard StandardInput.fileStart != nil else { throw refusal("\(StandardInput.name) \(cause)") }
+    warning = "\(StandardInput.name) is ignored, because it \(cause)"
     return .none
   }
 

@@ -1,6 +1,8 @@
 import Glibc
+import Tables
+import ToolKit
 
-/// What is known of standard input without reading it.
+/// What is known of standard input, and its reader.
 enum StandardInput {
   /// Where the unread part of a file began when this was first asked; nil for a pipe or a terminal.
   static let fileStart: off_t? = {
@@ -11,6 +13,18 @@ enum StandardInput {
   static var kind: mode_t {
     var status = stat()
     return fstat(0, &status) == 0 ? status.st_mode & S_IFMT : 0
+  }
+
+  /// Whether a pipe feeds this very command, and has something to read. A pipe that the parent process reads belongs to a loop
+  /// or a script around the command. One that stays silent was merely left open, as ssh does.
+  static var isFedByPipe: Bool {
+    var (own, parent) = (stat(), stat())
+    guard kind == S_IFIFO, fstat(0, &own) == 0 else { return false }
+    if stat("/proc/\(getppid())/fd/0", &parent) != 0 || (parent.st_dev, parent.st_ino) == (own.st_dev, own.st_ino) {
+      return false
+    }
+    var request = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
+    return poll(&request, 1, 1_000) > 0
   }
 
   /// What messages call it: the name of its file, if it has one.
@@ -24,6 +38,12 @@ enum StandardInput {
     }
     return String(decoding: path.dropFirst(folder.count + 1), as: UTF8.self)
   }()
+
+  static func reader(fields: [RequestField]?, _ dialect: TableDialect) -> RequestReader {
+    let lines = RecordReader(
+      descriptor: 0, name: name, framing: .textLines, encoding: dialect.encoding, limit: 2 * CallRequest.maximumSize)
+    return RequestReader(LineSource(lines, name: name, dialect: dialect), fields: fields)
+  }
 
   private static func target(of link: String) -> [UInt8]? {
     var path = [CChar](repeating: 0, count: 4096)

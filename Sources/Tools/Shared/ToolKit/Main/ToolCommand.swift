@@ -9,7 +9,7 @@ extension ToolCommand {
       try FirstProcess.stepAside()
       let arguments = try MessageOptions.current.get().rest
       CommandTarget.ofProcess = CommandTarget(tool: Messages.tool, arguments: ProcessArguments.rest)
-      ProcessArguments.warn()
+      try ProcessArguments.requireUTF8()
       // Other programs may mean something else by the options that take lists in our tools.
       var command = try parse(self is any ToolHelp.Type ? ProcessArguments.rest : arguments)
       do {

@@ -17,18 +17,17 @@ package enum ProcessArguments {
     words(in: ProcessFiles.content(of: "/proc/\(process)/cmdline"))
   }
 
-  /// Warns about arguments that are not UTF-8: decoding changes them, so a file name would lead to another file.
-  static func warn() {
-    guard all.contains(where: { $0.unicodeScalars.contains("\u{fffd}") }) else { return }
-    for text in misread(in: ProcessFiles.content(of: "/proc/self/cmdline")) {
-      Messages.warning("an argument is not UTF-8, and is read as \(text)")
-      Messages.hint("if the argument names a file, rename the file or pass it on standard input")
-    }
-  }
-
-  /// The arguments that are not UTF-8, as Swift decodes them.
-  static func misread(in line: [UInt8]) -> [String] {
-    pieces(line).filter { String(validating: $0, as: UTF8.self) == nil }.map { String(decoding: $0, as: UTF8.self) }
+  /// Swift replaces the bytes of an argument that are not UTF-8, so a record would get other text, and a name would lead to
+  /// another file.
+  static func requireUTF8() throws(ToolError) {
+    guard all.contains(where: { $0.unicodeScalars.contains("\u{fffd}") }),
+      let bytes = pieces(ProcessFiles.content(of: "/proc/self/cmdline")).first(where: {
+        String(validating: $0, as: UTF8.self) == nil
+      })
+    else { return }
+    throw ToolError(
+      .usage, "an argument is not UTF-8: \(String(decoding: bytes.prefix(100), as: UTF8.self))",
+      hint: "convert your script with `iconv -f ENCODING -t utf-8`; if the argument names a file, rename the file")
   }
 
   /// Splits a command line from `/proc`, where a NUL byte follows each argument.
