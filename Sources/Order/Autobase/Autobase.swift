@@ -233,6 +233,8 @@ public final class Autobase {
     var isOptimistic = false
     /// Whether the value is a node of its own instead of part of an atomic batch.
     var isSeparate = false
+    /// See `OplogMessage.trailer`.
+    var trailer: [UInt8] = []
   }
 
   init(_ found: BaseIdentity, storage: any BaseStorage, application: any Application, options: Options) throws {

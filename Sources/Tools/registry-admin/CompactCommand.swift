@@ -1,4 +1,5 @@
 import ArgumentParser
+import Conflicts
 import Corestore
 import Hypercore
 import HypercoreCrypto
@@ -35,6 +36,14 @@ struct CompactCommand: AuditedCommand {
   )
   var dropsHashes = false
 
+  @Flag(help: "Also delete history that an open conflict, or a member that is away, still needs.")
+  var force = false
+
+  @Flag(
+    name: .customLong("scheduled"), help: ArgumentHelp("Stop before history that is still needed.", visibility: .hidden)
+  )
+  var isScheduled = false
+
   @Flag(name: .customLong("dry-run"), help: "Say what would be deleted, and delete nothing.")
   var isDryRun = false
 
@@ -55,7 +64,8 @@ struct CompactCommand: AuditedCommand {
     let goal: CompactionRun.Goal = firstState.map { .keepStates(from: $0) } ?? .keepChanges(keptCount ?? 0)
     do {
       let report = try CompactionRun.perform(
-        goal, dropsHashes: dropsHashes, in: directory, isDryRun: isDryRun, host: self)
+        goal, whenHeld: force ? .goOn : isScheduled ? .stopEarly : .refuse, dropsHashes: dropsHashes, in: directory,
+        isDryRun: isDryRun, host: self)
       try write(report)
       warn(of: report)
     } catch let failure as CompactionRun.Failure { throw Self.error(failure, directory) }
@@ -69,6 +79,7 @@ struct CompactCommand: AuditedCommand {
         "blocks": .integer(Int64(report.blockCount)), "freed": .integer(Int64(report.freedByteCount)),
         "overwrittenKept": .integer(Int64(report.staleCount + report.outdatedReplyCount)), "dryRun": .bool(isDryRun),
         "dropsHashes": .bool(report.hashCount != nil), "hashes": .integer(Int64(report.hashCount ?? 0)),
+        "heldBack": .bool(!report.holds.isEmpty),
       ])
     } else if isDryRun, report.hashCount != nil {
       try output.line("would delete \(blocks) and unneeded hashes: history would begin at block \(cut.start)")
@@ -88,6 +99,7 @@ struct CompactCommand: AuditedCommand {
   }
 
   private func warn(of report: CompactionReport) {
+    for hold in report.holds { Messages.warning("old history stays, because \(hold.cause); \(hold.remedy)") }
     if report.staleCount > 0 {
       let values = counted(report.staleCount, "overwritten value was", "overwritten values were")
       Messages.warning("\(values) not deleted, because the same blocks also hold data that the database still needs")
@@ -130,6 +142,12 @@ struct CompactCommand: AuditedCommand {
         .refused, "--before \(firstState) is greater than the length of the view, which is \(length)",
         hint: "--before expects a length of the view, not a date; to delete "
           + "history by age, run the node with --keep-history")
+    case .held(let holds):
+      ToolError(
+        .refused, "nothing was deleted, because \(holds.map(\.cause).joined(separator: ", and "))",
+        hints: holds.map(\.remedy) + [
+          "--before LENGTH deletes only earlier history; --force deletes the needed history, too"
+        ])
     case .overtaken:
       ToolError(
         .temporary, "the compaction was interrupted, because the indexers changed or another compaction finished first",
@@ -167,12 +185,7 @@ extension CompactCommand: CompactionHost {
     case .trash(let count, let name):
       Messages.warning("the trash still holds the records and files of \(counted(count, "deletion")), such as \(name)")
       Messages.hint("to erase them, run \(here: "hc-drive trash --empty"), and compact again")
-    case .conflicts(let count):
-      Messages.warning(
-        "after the compaction, this node can no longer show \(counted(count, "conflict")) from the deleted history")
-      Messages.hint(
-        "to keep the writes that lost those conflicts, first save the "
-          + "output of \(here: "ab-linearize conflicts --json")")
+    case .givesUp(let hold): Messages.warning(hold.loss)
     case .unerased(let collection):
       let (text, remedy) = SchemaDropCommand.unerased(collection)
       Messages.warning(text)

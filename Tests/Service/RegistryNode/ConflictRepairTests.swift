@@ -258,7 +258,8 @@ import Testing
     sites.send(dismissals.dropFirst().map(\.self), at: 2)
     try cluster.settle()
     index = try ConflictIndex(decoding: index.encoded())
-    try index.review(sites.order(at: 0))
+    let reviewed = try sites.order(at: 0)
+    try index.review(index.finder(in: reviewed), in: reviewed)
     #expect(index.counts.open == min(1, dismissals.count))
     return all.count { $0["state"] == "repaired" }
   }

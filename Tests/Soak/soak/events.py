@@ -289,6 +289,8 @@ def compact(episode: Episode) -> Iterator[None]:
         if drops_hashes and not is_alone:
             view = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store, node=node).lines()[0]
             goal = ["--before", str(min(collected, view["signedLength"]))]
+        # The run leaves conflicts open, and needs nodes that return from behind a cut. The last release asks for no option.
+        goal += ["--force"] * (node.tools is cluster.tools)
         cluster.attempt(node, "compact", *goal, *["--drop-hashes"] * drops_hashes, "--yes", "--json", "--timeout", "5s",
                         strict=True)
     yield

@@ -195,10 +195,15 @@ class Run:
         self.cluster.wait("alarm", None, "a write is signed, or a node says why not", signs_or_says_so)
 
     def _recover(self) -> None:
+        def is_healthy(node: Node) -> bool:
+            # Nobody repairs the conflicts of a run.
+            return (cluster.http(node, "GET", "/health", 30).status == 200
+                    or [problem["reason"] for problem in cluster.status(node).get("problems", [])] == ["conflict"])
+
         cluster = self.cluster
         self._expect_signing(cluster.nodes)
         for node in cluster.nodes:
-            cluster.wait("recovery", node, "it is healthy", lambda: cluster.http(node, "GET", "/health", 30).status == 200)
+            cluster.wait("recovery", node, "it is healthy", lambda: is_healthy(node))
             cluster.wait("recovery", node, "it is ready", lambda: cluster.http(node, "GET", "/ready", 30).status == 200)
         cluster.wait_for_cards()
 

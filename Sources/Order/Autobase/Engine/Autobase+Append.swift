@@ -8,11 +8,21 @@ extension Autobase {
   /// - Throws: ``AutobaseError/notWritable``, ``AutobaseError/emptyValue``; see ``advance()``.
   @discardableResult
   public func append(_ values: [[UInt8]], isAtomic: Bool = true) throws -> UInt64 {
-    guard !values.isEmpty else { return local?.length ?? 0 }
-    for value in values where value.isEmpty { throw AutobaseError.emptyValue }
+    try append(queued: values.map { Queued(value: $0, isSeparate: !isAtomic) })
+  }
+
+  /// Appends one atomic batch whose entries have trailers. An entry without a value is a vote.
+  @discardableResult
+  package func append(_ values: [[UInt8]?], trailers: [[UInt8]]) throws -> UInt64 {
+    try append(queued: zip(values, trailers).map { Queued(value: $0, trailer: $1) })
+  }
+
+  private func append(queued: [Queued]) throws -> UInt64 {
+    guard !queued.isEmpty else { return local?.length ?? 0 }
+    for item in queued where item.value?.isEmpty == true { throw AutobaseError.emptyValue }
     return try change {
       guard isWritable else { throw AutobaseError.notWritable }
-      put(values.map { Queued(value: $0, isSeparate: !isAtomic) })
+      put(queued)
       try advanceUntilIdle()
       return local?.length ?? 0
     }
@@ -57,7 +67,7 @@ extension Autobase {
 
   /// Adds values to the queue. They replace a queued ack, because they are votes too.
   private func put(_ values: [Queued]) {
-    if let last = queue.last, last.value == nil { queue.removeLast() }
+    if let last = queue.last, last.value == nil, last.trailer.isEmpty { queue.removeLast() }
     queue += values
   }
 }

@@ -7,10 +7,11 @@ import Hypercore
 /// The only write to the local log takes this type, and only ``Autobase/takeQueue()`` fills it. So no caller can forget to ask.
 struct PermittedEntries {
   let nodes: [Node]
+  let trailers: [[UInt8]]
 
-  fileprivate init(_ nodes: [Node]) { self.nodes = nodes }
+  fileprivate init(_ nodes: [Node], trailers: [[UInt8]]) { (self.nodes, self.trailers) = (nodes, trailers) }
 
-  static var none: PermittedEntries { PermittedEntries([]) }
+  static var none: PermittedEntries { PermittedEntries([], trailers: []) }
 }
 
 extension Autobase {
@@ -34,7 +35,7 @@ extension Autobase {
       nodes.append(
         linearizer.addLocal(to: reader.window, batch: batch, value: item.value, isOptimistic: item.isOptimistic))
     }
-    return PermittedEntries(nodes)
+    return PermittedEntries(nodes, trailers: items.map(\.trailer))
   }
 
   /// Stores the results of one round in the open transaction: the local entries, the views, signatures, the boot
@@ -73,12 +74,13 @@ extension Autobase {
     if signsAnew { signatures.own = try signedState(at: last.length) }
     var blocks: [[UInt8]] = []
     blocks.reserveCapacity(entries.nodes.count)
-    for node in entries.nodes {
+    for (node, trailer) in zip(entries.nodes, entries.trailers) {
       let signed = node === last ? signatures.own : before
-      let message = OplogMessage(
+      var message = OplogMessage(
         heads: node.heads, batch: node.batch, value: node.value,
         checkpoint: isSigner ? signed.checkpoint(at: node.length) : nil,
         digest: signatures.own.writeDigest(systemKey, at: node.length), optimistic: node.isOptimistic)
+      message.trailer = trailer
       blocks.append(try log.encode(message, length: node.length))
     }
     try local.append(blocks)

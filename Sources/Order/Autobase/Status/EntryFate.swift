@@ -1,5 +1,5 @@
-import AutobaseOrder
-import ByteCoding
+package import AutobaseOrder
+package import ByteCoding
 import Hyperbee
 import Hypercore
 
@@ -62,7 +62,12 @@ extension Autobase {
     return values
   }
 
-  private func storedMessage(_ entry: Checkout) -> OplogMessage? {
+  /// How many entries of a writer's log the signed order has.
+  package func signedEntryCount(of writer: Fixed32) throws -> UInt64 {
+    try system.member(writer, at: min(signedLength, indexedLength))?.length ?? 0
+  }
+
+  package func storedMessage(_ entry: Checkout) -> OplogMessage? {
     try? entry.length > 0 && storage.isStored(entry.key) ? messages(of: entry.key).message(entry.length) : nil
   }
 

@@ -10,6 +10,7 @@ public import ByteCoding
 /// heads clock · batch uint · value optBuffer
 /// flags uint {1: checkpoint, 2: digest, 4: optimistic, 8: trace}
 /// [checkpoint frame] [digest frame] [trace frame]
+/// trailer: the remaining bytes
 /// ```
 ///
 /// We also read versions 0 and 1, and map them to the fields of version 2.
@@ -32,6 +33,8 @@ public struct OplogMessage: Sendable, Hashable {
   public var trace: Trace?
   /// The highest version that the writer supports; only in versions 0 and 1.
   public var maximumSupportedVersion: UInt64?
+  /// The bytes after the last field. The JavaScript modules do not read them, and neither the order nor `apply` depends on them.
+  package var trailer: [UInt8] = []
 
   /// Creates a message of version 2.
   public init(
@@ -62,6 +65,7 @@ extension OplogMessage: CompactEncodable {
     if let checkpoint { writer.frame(checkpoint) }
     if let digest { writer.frame(digest) }
     if let trace { writer.frame(trace) }
+    for byte in trailer { writer.uint8(byte) }
   }
 
   private var flags: UInt64 {
@@ -95,6 +99,8 @@ extension OplogMessage: CompactDecodable {
     digest = flags & 2 == 0 ? nil : try reader.frame()
     optimistic = flags & 4 != 0
     trace = flags & 8 == 0 ? nil : try reader.frame()
+    // With an unknown flag, the remaining bytes are a field of a later release.
+    while flags < 16, reader.remaining > 0 { trailer.append(try reader.uint8()) }
   }
 
   private init(version1From reader: inout Reader) throws(DecodingError) {

@@ -18,6 +18,8 @@ package struct CallOptions: Sendable, Hashable {
   package var asksForExpectation = false
   /// Whether later writes of the same caller must not overtake this one. It is sent as `current-in-order`.
   package var keepsOrder = false
+  /// Whether the caller of a `local` write will ask for its signature. It is sent as `local/awaited`.
+  package var isAwaited = false
   /// False for a caller that sends a plain method name, and expects the method's plain reply.
   package private(set) var isStated = true
 
@@ -29,6 +31,7 @@ package struct CallOptions: Sendable, Hashable {
   }()
 
   private static let expectTerm = "expect/"
+  private static let awaitedTerm = "awaited"
   private static let currentTerms = (single: "current", inOrder: "current-in-order")
 
   package init(_ consistency: Consistency = .local, id: WriteID? = nil, key: WriteKey? = nil) {
@@ -55,6 +58,10 @@ package struct CallOptions: Sendable, Hashable {
       (consistency, keepsOrder) = (.current, word == Self.currentTerms.inOrder)
       parts.removeFirst()
     }
+    if parts.startIndex == 1, consistency == .local, parts.count > 1, parts.first == Self.awaitedTerm[...] {
+      isAwaited = true
+      parts.removeFirst()
+    }
     func take(_ word: String) -> (bytes: [UInt8], number: UInt64)? {
       guard parts.count > 3, case let words = Array(parts), words[0] == word,
         let bytes = Hex.decode(String(words[1])), bytes.count == WriteID.seriesSize,
@@ -77,10 +84,11 @@ package struct CallOptions: Sendable, Hashable {
     self.init(takenFrom: &name)
   }
 
-  /// Whether an "unknown method" message is that of a node which has understood all options before `current`.
-  package static func lacksOnlyCurrent(_ message: String) -> Bool {
+  /// Whether an "unknown method" message is that of a node of release 0.6.0, which has understood all options before `current` or
+  /// `awaited`.
+  package static func lacksOnlyWaiting(_ message: String) -> Bool {
     let word = message.split(separator: "'").dropFirst().joined().prefix { $0 != "/" }
-    return word == currentTerms.single || word == currentTerms.inOrder
+    return [currentTerms.single, currentTerms.inOrder, awaitedTerm].contains(String(word))
   }
 
   package func method(_ name: String) -> String {
@@ -91,7 +99,7 @@ package struct CallOptions: Sendable, Hashable {
     let expect = asksForExpectation ? Self.expectTerm : ""
     let level =
       switch consistency {
-      case .local: ""
+      case .local: isAwaited ? "local/\(Self.awaitedTerm)/" : ""
       case .current: "local/\(keepsOrder ? Self.currentTerms.inOrder : Self.currentTerms.single)/"
       default: "\(consistency)/"
       }

@@ -40,7 +40,9 @@ package struct Negotiation: Sendable {
     if error.code != .unknownMethod {
       guard options.consistency != .local else { return false }
       (options.consistency, lacksMajority) = (.local, FailureCode(error.cause?.code) == .noMajority)
-    } else if options.consistency == .current, CallOptions.lacksOnlyCurrent(error.message) {
+    } else if options.isAwaited, CallOptions.lacksOnlyWaiting(error.message) {
+      options.isAwaited = false
+    } else if options.consistency == .current, CallOptions.lacksOnlyWaiting(error.message) {
       // A write that waits at such a node is overtaken by the next one.
       let isPlain = options.keepsOrder || RegistryMethod.waits(method)
       (options, standsIn) = (CallOptions(isPlain ? .local : writes ? .settled : .fresh), true)

@@ -24,10 +24,10 @@ package struct Conflict {
     let lost = try cache.writes(after: mark.loser.place)
     guard lost.writes.indices.contains(mark.loser.number) else { throw LogError.notStored }
     (self.mark, write, definition) = (mark, lost.writes[mark.loser.number], try cache.order.view.definition())
-    state = try mark.state(in: cache.order.view)
     guard let winning = mark.winner else {
       cause = .refused(try lost.outcome(of: mark.loser.number))
       heads = lost.step.after.heads
+      state = try mark.state(in: cache.order.view, ConflictCallers(of: mark, cache))
       return
     }
     let won = try cache.writes(after: winning.place)
@@ -39,6 +39,7 @@ package struct Conflict {
     else { throw LogError.notStored }
     cause = .replaced(record, loser: loser, winner: winner)
     heads = won.step.after.heads
+    state = try mark.state(in: cache.order.view, ConflictCallers(of: mark, cache))
   }
 
   /// The request that dismisses the conflict.

@@ -18,6 +18,8 @@ import JSON
 package final class ConflictFinder {
   package struct Finding {
     package var marks: [ConflictMark] = []
+    /// For each mark.
+    var callers: [ConflictCallers] = []
     /// The lengths of the view between which further conflicts may lie, since blocks are not stored.
     package var gap: ClosedRange<UInt64>?
     /// The first place whose blocks are needed to close the gap.
@@ -58,7 +60,8 @@ package final class ConflictFinder {
   package func next() throws -> Finding? {
     do {
       guard let step = try order.step(after: state) else { return nil }
-      let finding = try examine(step)
+      var finding = try examine(step)
+      finding.callers = try finding.marks.map { try ConflictCallers(of: $0, cache) }
       state = step.after
       return finding
     } catch LogError.blockNotAvailable {

@@ -10,7 +10,7 @@ package enum ConflictKind: String, CaseIterable, Sendable {
 
 package enum ConflictState: String, Sendable {
   case open, repaired, dismissed
-  /// Never open: the write's own node had refused it, too.
+  /// Not open: all callers got the final outcome, or the write's own node had refused the write, too.
   case closed
 }
 
@@ -84,12 +84,12 @@ package struct ConflictMark: Hashable, Sendable {
   /// Sorts as lists do. The writes that have lost one record to one winner follow each other.
   var rank: (UInt64, Int, Int, UInt64, Int) { (place, winner?.number ?? -1, record, loser.place, loser.number) }
 
-  func state(in view: DatabaseView) throws -> ConflictState {
+  func state(in view: DatabaseView, _ callers: ConflictCallers) throws -> ConflictState {
     guard verdict != .refusedAtItsNode else { return .closed }
     return switch try view.end(of: id) {
     case .repaired: .repaired
     case .dismissed: .dismissed
-    case nil: .open
+    case nil: callers.standing == .accepted ? .open : .closed
     }
   }
 }

@@ -30,4 +30,6 @@ package struct CompactionReport {
   package var obstacle: Obstacle?
   /// Whether readers or the file system have kept the files from giving back their free pages.
   package var filesKeepSpace = false
+  /// Why the compaction has stopped before its goal.
+  package var holds: [CompactionHold] = []
 }

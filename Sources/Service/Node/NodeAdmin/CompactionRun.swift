@@ -16,13 +16,17 @@ package struct CompactionRun {
     case keepStates(from: UInt64)
   }
 
+  /// What to do if a ``CompactionHold`` lies before the goal.
+  package enum WhenHeld { case refuse, stopEarly, goOn }
+
   /// Something that stays, or goes, although the operator may not expect that.
   package enum Caution {
     case trash(count: Int, newestName: String)
     case unsignedChanges
     /// A drop was interrupted before it had deleted all records.
     case unerased(collection: String)
-    case conflicts(count: Int)
+    /// The compaction deletes history that the hold needs.
+    case givesUp(CompactionHold)
     /// The hashes stay, although they were to go, because these members may need them to catch up.
     case hashesStay(for: [Fixed32])
   }
@@ -31,6 +35,7 @@ package struct CompactionRun {
     case beyondView(firstState: UInt64, length: UInt64)
     /// The indexers have changed meanwhile, or another compaction has gone further.
     case overtaken
+    case held([CompactionHold])
     case diskFull(neededByteCount: UInt64)
     /// The node has not fetched all blocks that must stay.
     case lacksBlocks
@@ -43,25 +48,31 @@ package struct CompactionRun {
 
   private let host: any CompactionHost
   private let directory: String
-  private let goal: Goal
+  private var goal: Goal
   private var dropsHashes: Bool
   private let isDryRun: Bool
   private let isTight: Bool
   private let spaceBefore: UInt64
   private var node: RegistryNode
+  /// The plan that ``respectHolds(_:)`` has allowed; nil if there is no history to delete.
+  private var checkedPlan: Compaction?
 
   /// - Parameters:
   ///   - dropsHashes: whether to delete the hashes of the deleted history, too.
   ///   - directory: the folder of the store that the host opens.
   /// - Throws: a ``Failure``, or an error of the host or the store.
   package static func perform(
-    _ goal: Goal, dropsHashes: Bool, in directory: String, isDryRun: Bool, host: any CompactionHost
+    _ goal: Goal, whenHeld: WhenHeld, dropsHashes: Bool, in directory: String, isDryRun: Bool, host: any CompactionHost
   ) throws -> CompactionReport {
     if !isDryRun { Room(store: directory).useReserve() }
     let store = try host.openStore(isReadOnly: isDryRun)
     do {
       var run = try Self(goal, dropsHashes, store, directory, host)
-      return try run.perform()
+      try run.checkGoal()
+      let holds = try run.respectHolds(whenHeld)
+      var report = try run.perform()
+      report.holds = holds
+      return report
     } catch  where error is Compaction.Overtaken || error is Corestore.RowsMoved {
       throw Failure.overtaken
     } catch let error as Hypercore.UnprovableBlock {
@@ -88,13 +99,11 @@ package struct CompactionRun {
   private var erasesReplies: Bool { goal == .keepChanges(0) }
 
   private mutating func perform() throws -> CompactionReport {
-    try checkGoal()
     if dropsHashes, case let members = try node.look(HashRemoval(node).dependentMembers), !members.isEmpty {
       host.notice(.hashesStay(for: members))
       dropsHashes = false
     }
-    guard var plan = try makePlan(node) else { return try dropOnlyHashes() }
-    if let count = try? conflictCount(erasedBy: plan), count > 0 { host.notice(.conflicts(count: count)) }
+    guard var plan = checkedPlan.take() else { return try dropOnlyHashes() }
     if isDryRun {
       return CompactionReport(cut: plan.cut, blockCount: try plan.blockCount(), hashCount: dropsHashes ? 0 : nil)
     }
@@ -189,11 +198,26 @@ package struct CompactionRun {
     if erasesReplies, (try? node.look(node.hasUnsignedChanges)) == true { host.notice(.unsignedChanges) }
   }
 
-  private func conflictCount(erasedBy plan: Compaction) throws -> Int {
-    let order = try StoredSignedOrder(node.store, node.look { try StoredSignedOrder.Extent(node.base) })
+  /// Makes the plan, and looks for history in it that is still needed.
+  ///
+  /// - Returns: the holds at which the compaction stops early.
+  private mutating func respectHolds(_ whenHeld: WhenHeld) throws -> [CompactionHold] {
+    let search = CompactionHolds(node, directory: directory)
+    checkedPlan = try makePlan(node)
+    guard let plan = checkedPlan else { return [] }
     // Freeing stale blocks gives up all earlier states.
-    return try ConflictIndex.read(in: directory)
-      .count(in: order, needingStatesBefore: plan.staleCount > 0 ? .max : plan.cut.state)
+    let length =
+      try plan.staleCount > 0 ? node.look { try node.base.view(RegistryView.name).signedLength } : plan.cut.state
+    var holds: [CompactionHold] = []
+    for found in try search.all(before: length, waits: whenHeld != .goOn) {
+      let isEndless = if case .openConflicts = found.hold.cause { try !search.canEndConflicts } else { false }
+      if whenHeld == .goOn || isEndless { host.notice(.givesUp(found)) } else { holds.append(found) }
+    }
+    guard let first = holds.map(\.hold.viewLength).min() else { return [] }
+    guard whenHeld == .stopEarly else { throw Failure.held(holds) }
+    goal = .keepStates(from: first)
+    checkedPlan = try makePlan(node)
+    return holds
   }
 
   private func makePlan(_ node: RegistryNode) throws -> Compaction? {
@@ -305,7 +329,7 @@ package struct CompactionRun {
 
 extension RegistryNode {
   /// Runs `body` on the newest state, which another process may have written.
-  fileprivate func look<R>(_ body: () throws -> R) throws -> R {
+  func look<R>(_ body: () throws -> R) throws -> R {
     try store.read {
       try base.refresh()
       return try body()

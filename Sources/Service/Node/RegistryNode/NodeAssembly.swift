@@ -91,6 +91,8 @@ package final class NodeAssembly {
     }
     driver.onNotice = { [unowned self] in onNotice($0, $1) }
     driver.copies?.onWake = { [unowned self] in onDeadline() }
+    // A node that lacks blocks of its system view cannot tell what is signed, and has taken no writes since it got that view.
+    if stage == nil || stage == .calls { try? node.base.reading { try service.awaited.takeOverFromLastRun() } }
     calls.runStep { driver.start(at: now()) }
     guard driver.peers != nil, let run = node.run, let keyPair = node.serverKeyPair else { return }
     driver.cards.clones = CloneCheck(run, keyPair, node, driver.cards, now: now()) { [unowned node] in

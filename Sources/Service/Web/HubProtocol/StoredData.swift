@@ -21,7 +21,8 @@ package enum StoredData {
   /// The files directly in a data folder. A file of the user's own in that folder is no secret.
   private static let entryNames: Set = [
     "reserve", "jobs", "scrub", "notify", "audit", "audit.gap",
-    "conflicts", "conflict-index", "last-backup", "backup.note", "backup-folders", "upstream.note", "upstream.full",
+    "conflicts", "conflict-index", "conflict-alarm", "last-backup", "backup.note", "backup-folders", "upstream.note",
+    "upstream.full",
     "node.lock", "node.protections", "node.new", "node.tentative", "node.refused", repositoryMarker,
     "damage",
   ]

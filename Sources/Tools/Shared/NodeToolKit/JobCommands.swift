@@ -56,7 +56,7 @@ struct JobCommands: ScheduledJobs {
   }
 
   func compact(store: String, before length: UInt64) -> JobResult {
-    run(["compact", "--store=\(store)", "--before=\(length)", "--yes"] + compactionOptions)
+    run(["compact", "--store=\(store)", "--before=\(length)", "--yes", "--scheduled"] + compactionOptions)
   }
 
   private func run(_ arguments: [String]) -> JobResult {
@@ -91,6 +91,7 @@ struct JobCommands: ScheduledJobs {
       result.failure =
         messages("error").last ?? SafeText.line(lines.last ?? "the job's process exited with status \(status)")
     }
+    result.isHeldBack = objects.contains { $0["heldBack"] == true }
     guard let snapshot = objects.last(where: { $0["complete"]?.bool == true }) else { return result }
     // The snapshot is good, and another one would not help the thinning.
     if let cause = result.failure.take() { result.warnings.append("deleting old snapshots failed: \(cause)") }

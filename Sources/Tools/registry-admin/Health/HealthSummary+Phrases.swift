@@ -51,6 +51,7 @@ extension HealthSummary {
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
     case .certificate: return "the certificate needs attention"
+    case .conflict: return "a lost write awaits a decision"
     case .wrongDatabase: return "callers expect a different database"
     // These reasons are no problems. Naming them makes the compiler ask for the phrase of a new reason.
     case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,

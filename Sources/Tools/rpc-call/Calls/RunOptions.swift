@@ -35,6 +35,8 @@ struct RunOptions {
     var options = CallOptions(settings.consistency(of: kind))
     (once, self.kind, isCurrent) = (settings.once, kind, options.consistency == .current)
     options.keepsOrder = isCurrent && settings.isStream && kind.effect != .reads
+    options.isAwaited =
+      settings.waitsUntilSigned && options.consistency == .local && kind.isAboutRecords && kind.effect != .reads
     // A command may have a name like that of a method about records.
     if options == CallOptions(), !kind.isAboutRecords, once?.isActive != true { options = .unstated }
     negotiation = Negotiation(options, method: kind.method)

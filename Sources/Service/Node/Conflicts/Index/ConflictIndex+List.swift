@@ -10,22 +10,6 @@ extension ConflictIndex {
   private static let catchUpReadCount = 20_000
   private static let maximumListSize = 8 << 20
 
-  /// How many conflicts an order can show only while it has the states of the view before a length.
-  package func count(in order: StoredSignedOrder, needingStatesBefore length: UInt64) throws -> Int {
-    // The marks save going through the whole order, if none is missing after the last compaction.
-    let isWhole =
-      fits(order) && gaps.allSatisfy { $0.lengths.upperBound <= order.compactedLength }
-      && counts.refused + counts.replaced == marks.values.joined().count
-    let index = isWhole ? self : Self()
-    func isErased(_ mark: ConflictMark) throws -> Bool {
-      try ifStored { try order.state(atMost: mark.loser.place).viewLength < length } ?? false
-    }
-    var count = try index.marks.values.joined().count(where: isErased)
-    let finder = try index.finder(in: order)
-    while let finding = try finder.next() { count += try finding.marks.count(where: isErased) }
-    return count
-  }
-
   /// The newest conflicts with their values, as HTTP lists them (docs/reference/conflicts.md).
   package func list(
     in order: StoredSignedOrder, _ selection: ConflictSelection, limit: Int, name: (Checkout) -> String
@@ -97,7 +81,7 @@ extension ConflictIndex {
     }
     do { _ = try index.advance(finder, in: order, limit: .max) } catch is TooFarBehind {}
     order.beforeRead = {}
-    _ = try ifStored { try index.review(order) }
+    _ = try ifStored { try index.review(finder, in: order) }
     var gaps = ConflictGaps(since: since)
     for gap in index.gaps.map(\.lengths) + [finder.remainingGap, 0...order.compactedLength] { gaps.add(gap) }
     return (index, finder, gaps)

@@ -26,6 +26,11 @@ package struct ConflictIndex: Sendable {
   /// By kind, so that the refusals of a job queue do not push the replaced writes out.
   private(set) var marks: [ConflictKind: [ConflictMark]] = [:]
   private(set) var open: [ConflictID: ConflictMark] = [:]
+  /// The open conflicts that fail the node's health check.
+  private var alarming: Set<ConflictID> = []
+  private var awaited = AwaitedConflicts()
+  /// It is not in the file.
+  package var releases = MemberReleases()
   private(set) var gaps: [Gap] = []
   /// The length of the view up to which a release before 0.6.0 had listed the conflicts. Such a release did not record
   /// repairs, so an open conflict up to here may have been repaired.
@@ -45,9 +50,12 @@ package struct ConflictIndex: Sendable {
 
   package var counts: ConflictCounts {
     var counts = found
-    counts.open = UInt64(open.count)
+    (counts.open, counts.alarming) = (UInt64(open.count), UInt64(alarming.count))
     return counts
   }
+
+  /// The conflicts that are open, or that a later note can open.
+  package var watchedCount: Int { open.count + awaited.count }
 
   /// Whether an order goes on from this index. It does not after a restore, or after signed writes were given up.
   package func fits(_ order: StoredSignedOrder) -> Bool {
@@ -75,32 +83,47 @@ package struct ConflictIndex: Sendable {
           gaps.append(Gap(place: place, counts: found, missingPlace: finding.missingPlace, lengths: lengths))
         }
       }
-      for mark in finding.marks {
+      for (mark, callers) in zip(finding.marks, finding.callers) {
         marks[mark.kind, default: []].append(mark)
-        // A node that has joined late may still lack the note. Reading it must not throw between two marks of a step.
-        let state = try? mark.state(in: order.view)
-        if state == nil { reviewed = nil }
-        if state ?? .open == .open { open[mark.id] = mark }
+        let isLost = mark.verdict != .refusedAtItsNode && callers.standing == .accepted
+        if mark.verdict != .refusedAtItsNode, callers.standing == .awaited {
+          awaited.add(mark, awaiting: callers.awaited)
+        }
+        if isLost { addOpen(mark, in: order, isAlarming: releases.raisesAlarm(callers)) }
         guard mark.place >= countedPlace else { continue }
         if mark.kind == .refused { found.refused += 1 } else { found.replaced += 1 }
-        if finding.isMerge { found.ofMerges += 1 }
+        if finding.isMerge, isLost { found.ofMerges += 1 }
       }
       (place, viewLength) = (finder.state.place, finder.state.viewLength)
     }
     return true
   }
 
-  /// Takes the conflicts out of the open ones that have ended, or whose history a compaction has deleted.
-  package mutating func review(_ order: StoredSignedOrder) throws {
-    guard !open.isEmpty else { return }
+  private mutating func addOpen(_ mark: ConflictMark, in order: StoredSignedOrder, isAlarming: Bool) {
+    // A node that has joined late may still lack the note of an end. Reading it must not throw between two marks of a step.
+    do { if try order.view.end(of: mark.id) != nil { return } } catch { reviewed = nil }
+    open[mark.id] = mark
+    if isAlarming { alarming.insert(mark.id) }
+  }
+
+  /// Opens the conflicts whose writes were merely accepted after all. Takes the conflicts out of the open ones that have ended, or
+  /// whose history a compaction has deleted.
+  package mutating func review(_ finder: ConflictFinder, in order: StoredSignedOrder) throws {
+    guard watchedCount > 0 else { return }
+    defer { alarming = alarming.filter { open[$0] != nil } }
     let now = (lastEnded: try order.view.lastEndedConflict(), compactedLength: order.compactedLength)
     if reviewed?.compactedLength != now.compactedLength {
       open = try open.filter { try !order.isCompacted($0.value.loser.place) }
+      try awaited.remove { try order.isCompacted($0.loser.place) }
     }
     if reviewed == nil || reviewed?.lastEnded != now.lastEnded {
       open = try open.filter { try order.view.end(of: $0.key) == nil }
     }
     reviewed = now
+    for mark in try awaited.review(finder.cache) {
+      addOpen(mark, in: order, isAlarming: releases.raisesAlarmForNoted)
+      found.ofMerges += 1
+    }
   }
 
   package var hasGaps: Bool { !gaps.isEmpty }
@@ -116,6 +139,8 @@ package struct ConflictIndex: Sendable {
       else { continue }
       (earlier.gaps, earlier.marks) = (Array(gaps[..<number]), marks.mapValues { $0.filter { $0.place < gap.place } })
       earlier.open = open.filter { $0.value.place < gap.place }
+      earlier.alarming = alarming.filter { earlier.open[$0] != nil }
+      earlier.awaited.remove { $0.place >= gap.place }
       earlier.hash = order.hash(at: gap.place)
       return earlier
     }
@@ -143,7 +168,8 @@ package struct ConflictIndex: Sendable {
 
   package func write(in directory: String) -> Bool {
     let body = encoded()
-    return replaceStateFile(directory + ConflictCounts.file, with: body + Blake2b.hash(body).bytes)
+    return counts.writeAlarm(in: directory)
+      && replaceStateFile(directory + ConflictCounts.file, with: body + Blake2b.hash(body).bytes)
   }
 }
 
@@ -161,6 +187,8 @@ extension ConflictIndex: CompactCodable {
         writer.uint(number)
       }
     }
+    writer.array(Array(alarming))
+    writer.value(awaited)
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
@@ -182,5 +210,9 @@ extension ConflictIndex: CompactCodable {
       let (place, missingPlace, start, end) = try (reader.uint(), reader.uint(), reader.uint(), reader.uint())
       gaps.append(Gap(place: place, counts: counts, missingPlace: missingPlace, lengths: start...max(start, end)))
     }
+    // The file of release 0.6.0 ends here.
+    guard reader.remaining > 0 else { return }
+    for _ in 0..<(try reader.count()) { alarming.insert(try reader.value()) }
+    awaited = try reader.value()
   }
 }

@@ -71,13 +71,16 @@ package final class StoredSignedOrder: SignedOrder {
       ?? (place < firstState(after: 0)?.place ?? 0)
   }
 
+  /// The length of a writer's log as far as the store has heard of it, with the blocks that are not fetched yet.
+  func knownLength(of writer: Fixed32) throws -> UInt64 { try ifStored { try log(writer).length } ?? 0 }
+
   /// Tells the order up to a place from any other; nil if the store lacks the hashes.
   func hash(at place: UInt64) -> Fixed32? { try? log(extent.system.key).treeHash(at: place) }
 
   /// The stored log entries of removed writers that come after a state, and so are in no signed order.
   package func unorderedWrites(after state: OrderState) throws -> [Checkout] {
     try state.removed.sorted().flatMap { writer in
-      try stride(from: (state.lengths[writer] ?? 0) + 1, through: ifStored { try log(writer).length } ?? 0, by: 1)
+      try stride(from: (state.lengths[writer] ?? 0) + 1, through: knownLength(of: writer), by: 1)
         .map { Checkout(key: writer, length: $0) }.filter { entry in try ifStored { try message(entry) }?.value != nil }
     }
   }

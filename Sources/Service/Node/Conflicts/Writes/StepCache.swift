@@ -4,6 +4,7 @@ import Hypercore
 /// The writes of the steps that were read last.
 final class StepCache {
   let order: any SignedOrder
+  let standings: WriteStandings
   private var steps: [UInt64: StepWrites] = [:]
   private var size = 0
   /// The view by which they were read. A later one may have another definition.
@@ -11,7 +12,7 @@ final class StepCache {
 
   private static let maximumSize = 16 << 20
 
-  init(_ order: any SignedOrder) { self.order = order }
+  init(_ order: any SignedOrder) { (self.order, standings) = (order, WriteStandings(order)) }
 
   func writes(of step: OrderStep) throws -> StepWrites {
     if view !== order.view || size > Self.maximumSize { (steps, size, view) = ([:], 0, order.view) }

@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Definitions
 import Hypercore
 import Registry
@@ -8,17 +9,27 @@ import Registry
 extension RegistryNode {
   /// Appends and applies operations as one atomic batch.
   ///
+  /// - Parameter notes: one for each operation; nil if no caller waits.
   /// - Returns: the new length of the node's log.
   /// - Throws: ``AppendRefusal`` or a more exact cause, unless ``decision(for:)`` is to append.
   @discardableResult
-  package func append(_ operations: [FeatureGate.Admitted], as origin: LogState.Origin) throws -> UInt64 {
+  package func append(
+    _ operations: [FeatureGate.Admitted], notes: [WriteNote]? = nil, as origin: LogState.Origin
+  ) throws -> UInt64 {
     if !operations.isEmpty { try requirePermission(for: origin) }
     // Entries of a member that its removal has not seen do not count, so the rest of a backlog must come first.
     let removesMember = operations.contains { if case .removeWriter = $0.operation { true } else { false } }
     if removesMember { try base.orderAll() }
     let values = try operations.map { try $0.operation.encoded() }
     if operations.contains(where: \.operation.isAwaited) { hasAwaitedAppend = true }
-    return try logGate.appending(as: origin) { try base.append(values) }
+    let trailers = values.indices.map { base.info.members > 1 ? (notes?[$0] ?? WriteNote()).encoded() : [] }
+    return try logGate.appending(as: origin) { try base.append(values, trailers: trailers) }
+  }
+
+  /// Appends an entry that has only a note. Such an entry is a vote to all members, so it needs no ``FeatureGate``.
+  package func append(_ note: WriteNote) throws {
+    try requirePermission(for: .housekeeping)
+    try logGate.appending(as: .housekeeping) { _ = try base.append([nil], trailers: [note.encoded()]) }
   }
 
   /// Appends an entry without a value, whether or not a vote is due.

@@ -20,8 +20,12 @@ extension LiveStatus.Node {
     if voteObstacle?.reason == NodeStatus.Reason.oldRelease.rawValue { return true }
     // A program that embeds a node may name no release, so only its operations show its age.
     if operations?.contains(OldestRelease.operation.rawValue) == false { return true }
+    return runsRelease(before: OldestRelease.version)
+  }
+
+  package func runsRelease(before version: String) -> Bool {
     guard let words = software?.split(separator: " "), words.count > 1, words[0] == "hypertools" else { return false }
     let numbers = OldestRelease.numbers(of: words[1])
-    return !numbers.isEmpty && numbers.lexicographicallyPrecedes(OldestRelease.numbers(of: OldestRelease.version))
+    return !numbers.isEmpty && numbers.lexicographicallyPrecedes(OldestRelease.numbers(of: version))
   }
 }

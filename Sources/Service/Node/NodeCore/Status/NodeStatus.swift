@@ -26,6 +26,7 @@ public struct NodeStatus: Sendable {
   package var isPrivate: Bool { privacy?.isPrivate == true }
   package private(set) var clusterBackup: ClusterBackupStatus?
   package let conflicts: ConflictCounts
+  private var conflictProblem: NodeWait?
   /// Empty while the blocks with the grants are missing.
   package let grantExpiries: [GrantExpiry]
 
@@ -97,10 +98,20 @@ public struct NodeStatus: Sendable {
     waits += [live?.https?.wait(at: now)].compactMap(\.self)
     waits += try doubtWaits(node, name) + (live?.secretWaits ?? [])
     memberProblems = MemberLiveness(self).problems(name).map(\.asSentence)
+    conflictProblem = problem(ofConflicts: node)
+  }
+
+  /// A conflict is a problem only at a member, and only if the members allow the operation that ends the conflict.
+  private func problem(ofConflicts node: RegistryNode) -> NodeWait? {
+    guard conflicts.alarming > 0, members.contains(where: { $0.key == base.localKey && !$0.member.isRemoved }),
+      (try? FeatureGate(node).doubtAboutAll() == nil) == true
+    else { return nil }
+    let subject = conflicts.alarming == 1 ? "1 lost write awaits" : "\(conflicts.alarming) lost writes await"
+    return NodeWait(.conflict, "\(subject) a repair or a dismissal: see `ab-linearize conflicts --open`").asSentence
   }
 
   /// The problems for which an operator must act. Empty when the node is healthy.
-  package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
+  package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) + [conflictProblem].compactMap(\.self) }
 
   /// The reasons for which callers should ask another node. Empty when the node is ready.
   package var obstacles: [NodeWait] {

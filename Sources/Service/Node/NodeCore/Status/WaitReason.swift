@@ -30,7 +30,7 @@ extension NodeStatus {
     case auditLog = "audit-log"
     case permissionsFile = "permissions-file"
     case wrongDatabase = "wrong-database"
-    case certificate
+    case certificate, conflict
 
     /// What a reason means for the operator and for callers.
     package enum Severity: Comparable, Sendable {
@@ -52,7 +52,7 @@ extension NodeStatus {
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .oldRelease,
         .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
         .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase,
-        .certificate:
+        .certificate, .conflict:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed, .clusterSecret:

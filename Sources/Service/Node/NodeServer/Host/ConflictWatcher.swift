@@ -1,3 +1,4 @@
+import Autobase
 import Basics
 package import Conflicts
 import Corestore
@@ -15,6 +16,7 @@ import Transport
 package final class ConflictWatcher: @unchecked Sendable {
   private struct Control {
     var extent: StoredSignedOrder.Extent?
+    var releases = MemberReleases()
     var (isRunning, isStopping) = (false, false)
   }
 
@@ -31,6 +33,8 @@ package final class ConflictWatcher: @unchecked Sendable {
   private let reporter: Reporter
   private let control = Monitor(Control())
   private let published: Mutex<ConflictIndex>
+  /// Only the node's thread uses this property.
+  private var followed: StoredSignedOrder.Extent?
   // Only the watcher's thread uses the following properties.
   private var working: ConflictIndex
   private var saved: (counts: ConflictCounts, place: UInt64)
@@ -52,8 +56,10 @@ package final class ConflictWatcher: @unchecked Sendable {
   /// Tells the thread what is signed, and starts it if necessary.
   func follow(_ node: RegistryNode) {
     guard let extent = try? StoredSignedOrder.Extent(node.base), extent.system.length > 0 else { return }
+    let isNews = exchange(&followed, with: extent) != extent
+    let releases = isNews ? try? node.base.reading { try MemberReleases(node) } : nil
     control.change { control in
-      control.extent = extent
+      (control.extent, control.releases) = (extent, releases ?? control.releases)
       guard !control.isRunning, !control.isStopping else { return }
       control.isRunning = (try? WorkerThread.detach(stackByteCount: 8 << 20) { [self] in run() }) != nil
     }
@@ -75,10 +81,10 @@ package final class ConflictWatcher: @unchecked Sendable {
       let before = index.counts
       (round, idleCount) = (round + 1, extent == done ? idleCount + 1 : 0)
       // Fetched blocks and compactions leave the extent as it is.
-      let isUnfinished = working.hasGaps || working.place < extent.system.length || working.counts.open > 0
+      let isUnfinished = working.hasGaps || working.place < extent.system.length || working.watchedCount > 0
       let retries = round % 5 == 0 && isUnfinished
       do {
-        if extent != done || retries { try examine(extent, retriesGaps: retries) }
+        if extent != done || retries { try examine(extent, now.releases, retriesGaps: retries) }
         (done, failureCount) = (extent, 0)
       } catch {
         (open, failureCount) = (nil, failureCount + 1)
@@ -92,7 +98,7 @@ package final class ConflictWatcher: @unchecked Sendable {
     control.change { $0.isRunning = false }
   }
 
-  private func examine(_ extent: StoredSignedOrder.Extent, retriesGaps: Bool) throws {
+  private func examine(_ extent: StoredSignedOrder.Extent, _ releases: MemberReleases, retriesGaps: Bool) throws {
     try open?.order.move(to: extent)
     let order =
       try open?.order
@@ -106,10 +112,11 @@ package final class ConflictWatcher: @unchecked Sendable {
     } else if retriesGaps, let earlier = try working.beforeFilledGap(in: order) {
       (working, open) = (earlier, nil)
     }
+    working.releases = releases
     let finder = try open?.finder ?? working.finder(in: order)
     open = (order, finder)
     while try working.advance(finder, in: order, limit: 1_000) { publish(isSettled: false) }
-    try working.review(order)
+    try working.review(finder, in: order)
   }
 
   /// After each 10 ms of work, sleeps a moment to see whether the node is busy, and half a second if so.
@@ -132,7 +139,7 @@ package final class ConflictWatcher: @unchecked Sendable {
     if hasNews, now >= nextSaving, working.write(in: directory) {
       saved = (working.counts, working.place)
       // The file has the marks of all open conflicts, so a large merge makes it large.
-      nextSaving = now + working.counts.open / 20
+      nextSaving = now + UInt64(working.watchedCount / 20)
     }
     if isSettled || working.counts.ofMerges == logged.ofMerges { lastSettled = now }
     if working.counts.ofMerges == logged.ofMerges { logged = working.counts }
@@ -156,8 +163,10 @@ package final class ConflictWatcher: @unchecked Sendable {
     (new.refused, new.replaced) = (
       new.refused - min(new.refused, old.refused), new.replaced - min(new.replaced, old.replaced)
     )
+    // A conflict that was counted as closed may have opened since.
+    let text = new.refused + new.replaced == 0 ? "\(new.open) open" : new.text
     reporter.notice(
-      "Writes were lost when the members' logs were merged: \(new.text). `ab-linearize conflicts` lists them",
+      "Writes were lost when the members' logs were merged: \(text). `ab-linearize conflicts` lists them",
       event: "conflicts", remedyAt: .here)
     lastLine = TransportLoop.now
   }

@@ -18,7 +18,7 @@ struct JobRecord: Equatable {
   /// The failures since then, and the cause of the last.
   private(set) var failureCount: UInt64 = 0
   private(set) var failure = ""
-  private var warnings: [String] = []
+  private(set) var warnings: [String] = []
   /// When not to retry. It is not stored, so an operator can retry at once by a restart.
   private var pause: Range<UInt64> = 0..<0
 
@@ -26,7 +26,10 @@ struct JobRecord: Equatable {
 
   mutating func note(_ result: JobResult, begunAt start: UInt64, at time: UInt64) {
     (failure, warnings) = (result.failure ?? "", result.warnings)
-    guard result.failure != nil else { return (successTime, failureCount, pause) = (start, 0, 0..<0) }
+    guard result.failure != nil else {
+      let rest = result.isHeldBack ? Self.pause(afterFailures: 2) : 0
+      return (successTime, failureCount, pause) = (start, 0, rest == 0 ? 0..<0 : time..<time + rest)
+    }
     // The pauses grow quickly, since each failed backup may leave an incomplete snapshot. A check of the folder does not.
     if result.isFolderUnusable { failureCount = 0 }
     pause = time..<time + Self.pause(afterFailures: failureCount)

@@ -4,6 +4,8 @@ package struct JobResult: Sendable {
   package var failure: String?
   /// Whether the run could not begin, which only the operator can change.
   package var isFolderUnusable = false
+  /// Whether a compaction has left old history, since a conflict or a member still needs it.
+  package var isHeldBack = false
   /// What the run has added and deleted.
   package var summary: String?
   package var warnings: [String] = []

@@ -83,8 +83,8 @@ final class JobScheduler {
       state.backup.note(outcome, begunAt: run.time, at: time)
     }
     if let outcome = compaction?.run.outcome, let (run, length) = compaction.take() {
-      report(outcome, "compaction")
-      if outcome.failure == nil { state.marks.forget(through: length) }
+      if !outcome.isHeldBack || outcome.warnings != state.compaction.warnings { report(outcome, "compaction") }
+      if outcome.failure == nil, !outcome.isHeldBack { state.marks.forget(through: length) }
       state.compaction.note(outcome, begunAt: run.time, at: time)
     }
   }

@@ -55,6 +55,9 @@ package final class CallState: @unchecked Sendable {
 
   package init() {}
 
+  /// The log entry whose ticket the call asks about.
+  var awaitedEntry: Checkout? { isOfTicket ? entry : nil }
+
   /// The bytes to send for the reply of a call with these options.
   package func bytes(of reply: [UInt8], _ options: CallOptions) -> [UInt8] {
     options.hasMarkedReply ? MarkedReply(standing ?? .final, reply).bytes : reply

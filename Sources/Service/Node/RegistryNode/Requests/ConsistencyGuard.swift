@@ -118,6 +118,7 @@ struct ConsistencyGuard {
       grant, notes: service.notesNames ? call.state : nil, consistency: options == CallOptions() ? nil : self)
     (batch.context.state, batch.context.mustStore) = (call.state, mustStore)
     batch.context.prefersRecords = call.prefersRecords
+    if batch.expectsSignatures { batch.context.call = call }
     do {
       if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
       try operations(&batch, call.value)

@@ -126,6 +126,7 @@ public final class RegistryService {
   /// What callers get that cannot pass options, or pass none over HTTP.
   package var defaults = CallDefaults()
   var operationSurvey = OperationSurvey()
+  let awaited: AwaitedWrites
 
   /// What each caller may still read in this batch; see ``share(of:_:)``.
   private var shares: [Fixed32: Int] = [:]
@@ -137,6 +138,7 @@ public final class RegistryService {
     self.node = node
     self.rights = rights
     self.software = software
+    awaited = AwaitedWrites(node)
   }
 
   /// Answers calls in one transaction, with one result for each call, in order.

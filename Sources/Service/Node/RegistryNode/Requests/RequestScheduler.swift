@@ -50,6 +50,8 @@ package final class RequestScheduler {
   private let waits: WaitQueue
   private var pending: PendingWrites?
   private var requestCount = 0
+  /// The earliest time for the next note about accepted writes.
+  private var listingTime: UInt64 = 0
   private let current = Mutex<(count: Int, start: UInt64)?>(nil)
   private var node: RegistryNode { driver.node }
 
@@ -65,7 +67,7 @@ package final class RequestScheduler {
     now: @escaping () -> UInt64
   ) {
     (self.driver, self.service, self.now) = (driver, service, now)
-    waits = WaitQueue(driver, writeMilliseconds: writeMilliseconds, now: now)
+    waits = WaitQueue(driver, service.awaited, writeMilliseconds: writeMilliseconds, now: now)
     waits.timeoutMilliseconds = scale(waits.timeoutMilliseconds)
     waits.onDeadline = { [unowned self] in onDeadline?() }
     (service.quorum, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
@@ -230,6 +232,18 @@ package final class RequestScheduler {
   package func wake() {
     assertOnThread()
     resume(waits.takeFinished())
+    listAcceptedWrites()
+  }
+
+  /// The callers of one partition give up one after the other, so a note collects those of some time.
+  private func listAcceptedWrites() {
+    guard service.awaited.hasUnlisted, now() >= listingTime, node.base.isWritable,
+      node.decision(for: .housekeeping) == .append, waits.mayWrite(hasWrites: false)
+    else { return }
+    listingTime = now() + 100
+    // After a failure, the writes stay unlisted until a later step. The next caller's write reports a store that fails.
+    guard (try? service.awaited.list()) != nil else { return }
+    runStep { driver.committed(at: now()) }
   }
 
   package func expire() {

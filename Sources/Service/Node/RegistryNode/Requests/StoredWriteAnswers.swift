@@ -25,6 +25,7 @@ struct StoredWriteAnswers {
 
   mutating func outcome(of call: RegistryService.Call, _ reply: [UInt8]) -> Outcome {
     guard let state = call.state else { return .reply(reply) }
+    if !service.awaited.isEmpty, lacksMajority { service.awaited.giveUp(on: call) }
     guard call.options.isStated else {
       // A ticket already tells its caller that the write is not final.
       guard reply.isEmpty, !isSigned, !lacksMajority else { return .reply(reply) }

@@ -107,6 +107,9 @@ final class WaitQueue {
   var onDeadline: (() -> Void)?
 
   private let driver: NodeDriver
+  private let awaited: AwaitedWrites
+  /// When to look again whether the callers of unsigned writes are still there.
+  private var reviewTime: UInt64?
   private let now: () -> UInt64
   private let writeMilliseconds: UInt64
   private var entries: [Entry] = []
@@ -131,8 +134,8 @@ final class WaitQueue {
     init(_ queue: WaitQueue) { self.queue = queue }
   }
 
-  init(_ driver: NodeDriver, writeMilliseconds: UInt64, now: @escaping () -> UInt64) {
-    (self.driver, self.writeMilliseconds, self.now) = (driver, writeMilliseconds, now)
+  init(_ driver: NodeDriver, _ awaited: AwaitedWrites, writeMilliseconds: UInt64, now: @escaping () -> UInt64) {
+    (self.driver, self.awaited, self.writeMilliseconds, self.now) = (driver, awaited, writeMilliseconds, now)
     quorum = QuorumRead(driver, now: now)
     let directory = driver.node.directory ?? "."
     lockTimeout = RegistryFailure(
@@ -167,6 +170,7 @@ final class WaitQueue {
 
   /// Removes the requests whose wait is over, has timed out, or ends with the shutdown.
   func takeFinished() -> [(request: Request, action: Action)] {
+    reviewAwaitedWrites()
     guard !entries.isEmpty else { return [] }
     if isQuorumAwaited { quorum.update() }
     _ = hasExcusedWait()
@@ -184,6 +188,18 @@ final class WaitQueue {
       return false
     }
     return finished
+  }
+
+  /// Nothing signals that a caller has gone between the answer to its write and its question about the outcome.
+  private func reviewAwaitedWrites() {
+    guard !awaited.isEmpty, case let now = now() else { return reviewTime = nil }
+    if reviewTime.map({ now >= $0 }) == true {
+      awaited.review()
+      reviewTime = nil
+    }
+    guard !awaited.isEmpty, case let time = reviewTime ?? now + Self.majorityPollMilliseconds else { return }
+    reviewTime = time
+    setAlarm(time)
   }
 
   /// Removes the writes that wait for the lock, for blocks or for an earlier change. They must run before newer writes, or an old value would replace
@@ -223,6 +239,7 @@ final class WaitQueue {
       setAlarm(min(rule.pollTime, rule.deadline))
       return nil
     }
+    if action == .succeed { awaited.giveUp(on: request.call) }
     return if case .fail(let failure) = action { fail(request, with: failure) } else { action }
   }
 
@@ -232,6 +249,7 @@ final class WaitQueue {
     // If the caller asked another node, that would answer for the write that the clone's original has in the same log position.
     if asksForOutcome, node.logGate.isRefusedClone { return .fail(.twoHistories) }
     let isStored = asksForOutcome || request.call.state?.hasStored == true
+    if isStored || failure == Wait.signature(isStored: true).failure { awaited.giveUp(on: request.call) }
     return .fail(isStored ? Wait.signature(isStored: true).failure : failure)
   }
 
@@ -296,6 +314,7 @@ final class WaitQueue {
     let isCurrent = entry.request.call.options.consistency == .current
     let limit = isCurrent ? max(Patience.signature, quorum.patience) : Self.shortTimeoutMilliseconds
     state.hasGivenUpOnOutcome = isStalled(entry, for: limit)
+    if state.hasGivenUpOnOutcome, entry.wait != .signature(isStored: false) { awaited.giveUp(on: entry.request.call) }
     return state.hasGivenUpOnOutcome
   }
 

@@ -21,6 +21,8 @@ package struct WriteBatch {
     var state: CallState?
     /// Enforces the call's options; nil if it has none.
     let consistency: ConsistencyGuard?
+    /// The call, if the note of its write may say that its caller waits.
+    var call: RegistryService.Call?
     /// Set by a write that another order of the log entries can still refuse.
     var ticket: Ticket?
     /// The log entry of the call's last operation.
@@ -65,6 +67,10 @@ package struct WriteBatch {
   let service: RegistryService
   /// The operations that are not in the log yet.
   private(set) var waiting: [FeatureGate.Admitted] = []
+  /// For each of those, the caller if it waits for the final outcome.
+  private var callers: [AwaitedWrites.Caller?] = []
+  /// Whether there are other members, and a majority seems to be up.
+  lazy var expectsSignatures = node.base.info.members > 1 && service.quorum?.isLost == false
   /// The waiting operations whose records are not in `targets` yet.
   private var unread: [DatabaseOperation] = []
   private var targets: Set<[UInt8]> = []
@@ -123,6 +129,8 @@ package struct WriteBatch {
     defer {
       if context.hasAdded { notePlace(isTicket: hasTicket) }
       if context.id == nil { waiting += followUps }
+      callers += repeatElement(
+        waitingCaller(of: asked, hasTicket: hasTicket), count: max(0, waiting.count - callers.count))
     }
     guard let id = context.id else {
       waiting += admitted
@@ -141,6 +149,15 @@ package struct WriteBatch {
     }
     waiting.append(try gate.admit(.once(once)))
     (context.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+  }
+
+  private func waitingCaller(of operations: [DatabaseOperation], hasTicket: Bool) -> AwaitedWrites.Caller? {
+    guard let call = context.call else { return nil }
+    // Publishers always ask for the outcome. A caller without options gets its ticket at once.
+    let changesModel = !context.isOfEntry && operations.contains { if case .model = $0 { true } else { false } }
+    let waits =
+      call.options.isAwaited || context.consistency?.needsFinalAnswer == true && (call.options.isStated || !hasTicket)
+    return changesModel || waits ? AwaitedWrites.Caller(call) : nil
   }
 
   private func followUps(after operation: DatabaseOperation) throws -> [FeatureGate.Admitted] {
@@ -221,14 +238,16 @@ package struct WriteBatch {
   package mutating func flush() throws {
     guard !isReadingOnly else { throw Wait.otherWriter }
     guard trial == nil else { return }
-    let operations = waiting
+    let (operations, callers) = (waiting, exchange(&callers, with: []))
     (waiting, unread, targets, keyed) = ([], [], [], context.id.map { [$0] } ?? [])
     resolved = []
     do {
       guard !operations.isEmpty else { return try node.base.advance() }
-      let start = load == nil ? nil : node.base.local?.length
-      try node.append(operations, as: origin)
-      guard let load, let start else { return }
+      let start = node.base.local?.length ?? 0
+      let note = WriteNote(waits: true, firstUndecided: service.awaited.firstUndecided)
+      try node.append(operations, notes: callers.map { $0 == nil ? WriteNote() : note }, as: origin)
+      service.awaited.add(callers, after: start)
+      guard let load else { return }
       for name in load.parts { try LoadNotes(of: name, at: node).add(start..<start + UInt64(operations.count)) }
     } catch {
       throw Failed(cause: error)

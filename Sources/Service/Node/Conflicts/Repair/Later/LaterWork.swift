@@ -60,7 +60,7 @@ struct LaterWork {
     }
   }
 
-  mutating func take(_ writes: StepWrites) throws {
+  mutating func take(_ writes: StepWrites, _ standings: WriteStandings) throws {
     for (number, write) in writes.writes.enumerated() {
       let place = Write(writes, number)
       if let id = write.id, write.repaired == nil, let last = attempts[id], write.node != writes.node(at: last) {
@@ -68,7 +68,9 @@ struct LaterWork {
       }
       if write.targets.contains(where: { histories[$0] != nil }), try writes.isRefused(number) {
         refused[ConflictMark(refused: number, of: writes, .lost).id] = place
-        let isLost = write.repaired == nil && !closed.contains(place)
+        let isLost =
+          try !closed.contains(place)
+          && (number < writes.ignoredCount || standings.standing(of: write.node) == .accepted)
         for target in write.targets where isLost { histories[target]?.lostWrite = place }
       }
     }

@@ -55,13 +55,15 @@ struct LaterWrites {
     let clock = try step.applied.last.map { try seen.clock(of: $0, after: step.before) } ?? VectorClock()
     guard step.hasValues || !step.ignored.isEmpty else { return }
     let writes = try cache.writes(of: step)
-    try work.take(writes)
+    try work.take(writes, cache.standings)
     guard !step.before.heads.allSatisfy(clock.includes) else { return }
     for (number, write) in writes.writes.enumerated().dropFirst(writes.ignoredCount) where unaware.concerns(write) {
       guard try writes.outcome(of: number).kind == .refused else {
         try unaware.take(write, seeing: clock)
         continue
       }
+      // A caller who was told of the refusal does not count on the write.
+      guard try cache.standings.standing(of: write.node) == .accepted else { continue }
       switch verdicts[ConflictMark.Write(writes, number)] {
       case .lost: try unaware.take(write, seeing: clock, hasRequest: true)
       case .overwritesUnseenWork, .unknownAtItsNode, .secondCreation: try unaware.take(write, seeing: clock)

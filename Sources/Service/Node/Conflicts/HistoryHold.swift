@@ -1,0 +1,112 @@
+import AutobaseOrder
+package import ByteCoding
+import Database
+import HypercoreCrypto
+
+/// A reason why a compaction must keep the history from some state on.
+package struct HistoryHold: Equatable {
+  package enum Cause: Equatable {
+    /// Listing or repairing a conflict needs the history from the last state that both of its writes had seen.
+    case openConflicts(count: Int)
+    /// A member has missed writes, and may overwrite them. Only their history shows such a loss.
+    case member(Fixed32, hasBacklog: Bool)
+  }
+
+  package let cause: Cause
+  /// The states of the view from this length on must stay.
+  package let viewLength: UInt64
+}
+
+/// Finds the ``HistoryHold``s of a signed order.
+package struct HoldSearch {
+  private let order: StoredSignedOrder
+  private let cache: StepCache
+
+  package init(_ order: StoredSignedOrder) { (self.order, cache) = (order, StepCache(order)) }
+
+  /// - Parameter known: what the node has found so far. The search examines the rest of the order by itself.
+  package func holdOfConflicts(after known: ConflictIndex) throws -> HistoryHold? {
+    var index = try known.fits(order) ? known.beforeFilledGap(in: order) ?? known : ConflictIndex()
+    let finder = try index.finder(in: order)
+    while try index.advance(finder, in: order, limit: 10_000) {}
+    try index.review(finder, in: order)
+    guard !index.open.isEmpty else { return nil }
+    // A later entry of a log has seen all that an earlier one has.
+    var firsts: [Fixed32: (entry: Checkout, before: OrderState)] = [:]
+    for place in Set(index.open.values.flatMap { [$0.loser.place, $0.place] }).sorted() {
+      guard case let step?? = try ifStored({ try order.step(after: order.state(atMost: place)) }) else { continue }
+      for entry in step.ignored + step.applied where firsts[entry.key] == nil {
+        firsts[entry.key] = (entry, step.before)
+      }
+    }
+    let lengths = try firsts.values.map { entry, before in
+      try ifStored { try lastState(seenBy: clock(of: entry, after: before), upTo: before) }.map(Self.firstKept) ?? 0
+    }
+    return HistoryHold(cause: .openConflicts(count: index.open.count), viewLength: lengths.min() ?? 0)
+  }
+
+  /// - Parameter isUp: whether a member is known to follow the others. Its next write will then have seen all signed writes.
+  package func holdsOfMembers(isUp: (Fixed32) -> Bool) throws -> [HistoryHold] {
+    guard let end = try lastState() else { return [] }
+    return try end.lengths.keys.sorted().filter { !end.removed.contains($0) }.compactMap { writer in
+      let (entry, hasBacklog) = try basis(of: writer, after: end)
+      guard hasBacklog || !isUp(writer) else { return nil }
+      // If the member's last state is gone already, all that is left may be needed.
+      let length = try ifStored { try firstKept(for: entry, upTo: end) } ?? 0
+      return length.map { HistoryHold(cause: .member(writer, hasBacklog: hasBacklog), viewLength: $0) }
+    }
+  }
+
+  /// The newest state whose view is signed, too.
+  private func lastState() throws -> OrderState? {
+    let place = try order.lastPlace(before: order.end + 1) { ($0?.viewLength ?? 0) <= order.extent.view.length }
+    return try ifStored { try order.state(atMost: place) }
+  }
+
+  /// The entry of a member that shows what its unsigned and future writes have seen at least: its first unsigned write, or else its
+  /// last stored entry.
+  private func basis(of writer: Fixed32, after end: OrderState) throws -> (entry: Checkout, hasBacklog: Bool) {
+    var entry = Checkout(key: writer, length: end.lengths[writer] ?? 0)
+    while case let next = Checkout(key: writer, length: entry.length + 1),
+      let message = try ifStored({ try order.message(next) })
+    {
+      if message.value != nil { return (next, true) }
+      entry = next
+    }
+    return (entry, try order.knownLength(of: writer) > entry.length)
+  }
+
+  /// Nil if the entry has seen all signed writes of records.
+  private func firstKept(for entry: Checkout, upTo end: OrderState) throws -> UInt64? {
+    let seen: VectorClock
+    if entry.length == 0 {
+      // A member writes only after it has seen its own admission.
+      let place = try order.lastPlace(before: end.place) { $0?.lengths[entry.key] == nil }
+      seen = try order.state(after: order.state(atMost: place))?.lengths ?? [:]
+    } else {
+      let isOrdered = end.lengths.includes(entry)
+      seen = try clock(of: entry, after: isOrdered ? order.state(atMost: order.place(before: entry, within: end)) : end)
+    }
+    let start = try lastState(seenBy: seen, upTo: end)
+    var state = start
+    while state.place < end.place, let step = try order.step(after: state) {
+      if step.hasValues, !step.applied.allSatisfy(seen.includes), try !cache.writes(of: step).records.isEmpty {
+        return Self.firstKept(start)
+      }
+      state = step.after
+    }
+    return nil
+  }
+
+  private func clock(of entry: Checkout, after state: OrderState) throws -> VectorClock {
+    var seen = SeenEntries(order, from: state)
+    return try seen.clock(of: entry, after: state)
+  }
+
+  private func lastState(seenBy clock: VectorClock, upTo end: OrderState) throws -> OrderState {
+    try order.state(atMost: order.lastPlace(before: end.place + 1) { $0?.heads.allSatisfy(clock.includes) != false })
+  }
+
+  /// Votes leave the view as it is, so only a shorter view lies before all states of the same length.
+  private static func firstKept(_ state: OrderState) -> UInt64 { max(state.viewLength, 1) - 1 }
+}
