@@ -95,6 +95,7 @@ let package = Package(
     .systemLibrary(name: "CLZ4", path: "Sources/C/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
     .systemLibrary(name: "CMemmem", path: "Sources/C/CMemmem"),
+    .systemLibrary(name: "CTee", path: "Sources/C/CTee"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
     .systemLibrary(name: "CStrictSQL", path: "Sources/C/CStrictSQL", pkgConfig: "sqlite3"),
     .systemLibrary(name: "CWidth", path: "Sources/C/CWidth"),
@@ -305,7 +306,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
         "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", "Tables", "SchemaToolKit",
-        deque,
+        "CTee", deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.

@@ -5,7 +5,7 @@ import Glibc
 import Hypercore
 package import HypercoreArchive
 import NodeAdmin
-import RegistryNode
+package import RegistryNode
 
 /// One backup of a store, whose node may run.
 package struct Backup {
@@ -18,6 +18,8 @@ package struct Backup {
 
   /// The options of the store's node, without secrets and commands, for the manifest.
   package var nodeOptions: [String]?
+  /// The programs in the store's folder, with their hashes.
+  package var programs: ProgramList?
   /// Whether the user accepts a backup that lacks something, or whose secrets others can read.
   package var isForced = false
   let store: Corestore
@@ -53,7 +55,7 @@ package struct Backup {
       try writer.write(
         created: SystemClock.milliseconds(), software: Self.software,
         labels: { copy in
-          findings = BackupFindings(of: copy, from: store, staleness: staleness)
+          findings = BackupFindings(of: copy, from: self, staleness: staleness)
           return try labels(of: copy)
         }, checksFirst: path == nil, verdict: judge
       ) { bytes in
@@ -100,7 +102,9 @@ package struct Backup {
     file.findings.completeness?.warnOfBackup(reporter)
     if case let missing = file.findings.missingPrograms(in: file.manifest), !missing.isEmpty {
       reporter.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
-      reporter.hint("a backup includes only regular files from \(directory)/programs, and skips links")
+      reporter.hint(
+        "a backup includes only regular files from \(directory)/programs, and skips links; a pinned program must also have the hash in the schema"
+      )
     }
     file.findings.warn(of: "backup", reporter)
     guard !isForced, !allowsDamage, let lack = file.findings.lack(of: file.manifest) ?? file.findings.lackOfDrives

@@ -15,19 +15,23 @@ package struct BackupFindings {
   /// Nil without a database, and if a damaged copy cannot tell.
   package let completeness: Completeness?
   /// The programs that the database needs.
-  package let programs: [String]
+  private let programs: [String]
+  /// Those of them whose files are not the pinned ones.
+  private let alteredPrograms: [String]
   /// The entries without versions whose files are not all there.
   let lackingDrives: [String]
   private let outside: [Corestore.OutsideFile]
   private let isIllegible: Bool
 
   /// A damaged copy may not tell all this. Its backup is needed all the more, and the audit reports the damage.
-  init(of copy: Corestore, from store: Corestore, staleness: FreshRead.Obstacle?) {
+  init(of copy: Corestore, from backup: Backup, staleness: FreshRead.Obstacle?) {
+    let store = backup.store
     let found = Result { try Completeness(copy) }
     (self.staleness, completeness) = (staleness, try? found.get())
     if case .failure = found { isIllegible = true } else { isIllegible = false }
     let definition = completeness == nil ? nil : try? RegistryNode(copy).records.definition()
     programs = Set(definition?.programs.map(\.fileName) ?? []).sorted()
+    alteredPrograms = definition?.programs.filter { backup.programs?.hasAltered($0) == true }.map(\.fileName) ?? []
     lackingDrives = ((try? Completeness.lackingDrives(in: copy)) ?? []).map(\.name)
     outside = ((try? store.cores()) ?? []).flatMap { record in
       ((try? store.outsideFiles(of: record.key)) ?? []).filter {
@@ -36,7 +40,9 @@ package struct BackupFindings {
     }
   }
 
-  func missingPrograms(in manifest: BackupManifest) -> [String] { programs.filter { !manifest.programs.contains($0) } }
+  func missingPrograms(in manifest: BackupManifest) -> [String] {
+    programs.filter { !manifest.programs.contains($0) || alteredPrograms.contains($0) }
+  }
 
   /// What makes the backup incomplete, in words.
   func lack(of manifest: BackupManifest) -> String? {

@@ -14,7 +14,9 @@ struct Predecessor {
   func requireNoLoss(by new: Backup.File) throws {
     guard access(path, F_OK) == 0 else { return }
     do {
-      guard let loss = try loss(by: new.manifest, new.findings.completeness, new.findings.programs) else { return }
+      guard
+        let loss = try loss(by: new.manifest, new.findings.completeness, new.findings.missingPrograms(in: new.manifest))
+      else { return }
       throw BackupFailure(
         .refused, "the old backup \(path) was not replaced, because the new backup lacks \(loss)",
         hints: [
@@ -30,12 +32,12 @@ struct Predecessor {
     } catch StoreError.corrupt {}
   }
 
-  private func loss(by new: BackupManifest, _ completeness: Completeness?, _ programs: [String]) throws -> String? {
+  private func loss(by new: BackupManifest, _ completeness: Completeness?, _ missing: [String]) throws -> String? {
     let reader = try BackupReader(path: path)
     let old = reader.manifest
     guard old.base != nil else { return nil }
     guard old.base == new.base else { return "the database that the old backup contains" }
-    if let name = programs.first(where: { old.programs.contains($0) && !new.programs.contains($0) }) {
+    if let name = missing.first(where: old.programs.contains) {
       return "the program \(name)"
     }
     if old.hasSecrets, !new.hasSecrets { return "the secrets, which --with-secrets includes" }

@@ -44,7 +44,7 @@ final class SnapshotMaker {
       try draft.copyStore()
       try fillGaps(of: draft, from: previous)
       let copy = try draft.open()
-      let findings = BackupFindings(of: copy, from: backup.store, staleness: staleness)
+      let findings = BackupFindings(of: copy, from: backup, staleness: staleness)
       var own = try state(of: copy, created: created)
       let node = own.database == nil ? nil : try? RegistryNode(copy)
       let labels = (try? backup.labels(of: copy)) ?? .init()

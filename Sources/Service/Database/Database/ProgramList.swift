@@ -26,6 +26,11 @@ package struct ProgramList: Hashable, Sendable {
     return found == 0 || program.pin.map(Self.mark) ?? found == found
   }
 
+  /// Whether the node has a file of the program's name, but not the pinned one.
+  package func hasAltered(_ program: Definition.Program) -> Bool {
+    marks[Self.mark(program.fileName)] != nil && !has(program)
+  }
+
   private static func mark(_ name: String) -> UInt64 { mark(Blake2b.hash(Array(name.utf8))) }
   private static func mark(_ hash: Fixed32) -> UInt64 { hash.bytes[..<8].reversed().reduce(0) { $0 << 8 | UInt64($1) } }
 }

@@ -71,18 +71,6 @@ package struct RequestReader: ~Copyable {
   /// The members that have a column; nil unless it reads a table.
   package var header: [RequestField]? { if case .table(let table) = form { table.named } else { nil } }
 
-  /// Whether the text begins like a JSON object. Waits for the first line only, since a person may have typed an empty one.
-  package mutating func beginsWithObject() throws(ToolError) -> Bool {
-    while let line = try source.next() {
-      if let start = line.indentation {
-        source.putBack([line])
-        return line.bytes[start] == UInt8(ascii: "{")
-      }
-      guard source.isReady else { break }
-    }
-    return false
-  }
-
   /// Whether ``next()`` will probably return without waiting.
   package var isReady: Bool {
     if case .values(let splitter) = form, splitter.hasRest { return true }

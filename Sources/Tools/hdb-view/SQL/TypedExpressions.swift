@@ -26,13 +26,15 @@ struct TypedExpressions {
     (self.text, self.columns, self.functions) = (text, columns, functions)
     while true {
       all = text.tokens.indices.compactMap(expression)
-      let found = Set(all.compactMap { alias(after: $0.places) } + columnsOfCommonTables)
+      let found = Set(all.compactMap { alias(after: $0.places) } + columnsOfCommonTables.filter(\.isTyped).map(\.name))
       guard !found.isSubset(of: aliases) else { break }
       aliases.formUnion(found)
     }
     // An alias may also give such a name to another value, as in `unixepoch(at) as at`.
     let ends = Set(all.filter { alias(after: $0.places) != nil }.map(\.places.upperBound))
-    let shadowed = text.tokens.indices.filter { text.isWord($0, ["as"]) && !ends.contains($0 - 1) }.map { text[$0 + 1] }
+    let shadowed =
+      text.tokens.indices.filter { text.isWord($0, ["as"]) && !ends.contains($0 - 1) }.map { text[$0 + 1] }
+      + columnsOfCommonTables.filter { !$0.isTyped }.map { .name($0.name) }
     all.removeAll { found in
       found.places.contains { place in
         guard case .name? = text[place], !text.isSymbol(place + 1, "(") else { return false }
@@ -52,16 +54,16 @@ struct TypedExpressions {
     return name
   }
 
-  /// The names that `WITH t(a, b) AS (SELECT …)` gives to such expressions.
-  private var columnsOfCommonTables: [[UInt8]] {
-    text.tokens.indices.flatMap { place -> [[UInt8]] in
+  /// The names that `WITH t(a, b) AS (SELECT …)` gives, and whether each stands for such an expression.
+  private var columnsOfCommonTables: [(name: [UInt8], isTyped: Bool)] {
+    text.tokens.indices.flatMap { place -> [(name: [UInt8], isTyped: Bool)] in
       guard text.isWord(place, ["as"]), text.isSymbol(place + 1, "("), text.isWord(place + 2, ["select"]),
         let names = text.partner(of: place - 1)
       else { return [] }
       let first = place + (text.isWord(place + 3, ["distinct"]) ? 4 : 3)
       return zip(text.items(inside: names), [first] + text.items(inside: place + 1).dropFirst()).compactMap {
-        guard case .name(let name)? = text[$0], isWhole($1, before: ["as", "from", "union"]) else { return nil }
-        return name
+        guard case .name(let name)? = text[$0], !text.isSymbol($1, "*") else { return nil }
+        return (name, isWhole($1, before: ["as", "from", "union"]))
       }
     }
   }

@@ -7,6 +7,7 @@ import HypercoreArchive
 import JSON
 import NodeAdmin
 import NodeToolKit
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -42,6 +43,7 @@ extension BackupCommand {
       verdict: inspector.judge)
     backup.nodeOptions = NodeRecord(directory: directory).optionsForBackup()?.words
     backup.isForced = isForced
+    backup.programs = StorePrograms(ofStore: directory).list
     var (snapshot, written) = (SnapshotRun?.none, (file: Backup.File, path: String?)?.none)
     do {
       if let repository {

@@ -157,10 +157,9 @@ struct RPCCallTool: ToolCommand {
     }
     if keepGoing || check, !isBatch { throw ValidationError("--keep-going and --check need --batch") }
     if dialect.hasShortRows, !isBatch { throw ValidationError("--short-rows needs --batch") }
-    if dialect.encoding.given != nil, raw || json != nil && !isBatch || list.isGiven {
+    if dialect.encoding.given != nil, raw || json != nil && !isBatch {
       throw ValidationError(
-        "--encoding is for requests on standard input, so it cannot be combined with --raw, a request argument "
-          + "or query options")
+        "--encoding is for requests on standard input, so it cannot be combined with --raw or a request argument")
     }
     if list.list.isExact, !isBatch, !list.list.csv { throw ValidationError("--exact needs --csv or --batch") }
     if write.isAtomic, !isBatch || keepGoing {

@@ -8,7 +8,7 @@ import ToolKit
 /// Finds the request of a single call: in the argument, or else on standard input.
 ///
 /// A call that can do without a request must not wait for input, nor use up that of a loop around it. So it looks only
-/// at a file that nobody has begun to read, and leaves it unread. A list also reads a pipe of its own.
+/// at a file that nobody has begun to read, and leaves it unread. A list also looks into a pipe.
 struct SingleRequest {
   private let method: String
   private let dialect: TableDialect
@@ -32,11 +32,23 @@ struct SingleRequest {
 
   /// Without its query, a list would print all records.
   mutating func takeQueryFromPipe() throws(ToolError) {
-    guard argument == .none, method.hasPrefix("list-"), StandardInput.isFedByPipe else { return }
-    var reader = StandardInput.reader(fields: nil, dialect)
-    do { if try reader.beginsWithObject() { argument = try onlyObject(in: &reader) } } catch {
-      throw Self.naming(source: error)
+    guard argument == .none, method.hasPrefix("list-"), case let start = StandardInput.beginningOfPipe(),
+      Self.beginsWithObject(start[...])
+    else { return }
+    guard !StandardInput.isInherited else {
+      // The lines of a loop around the command are mostly records, and must stay in the pipe.
+      let json = try? JSON(parsingExactly: start)
+      if json?.object?.keys.allSatisfy((Query.members + ["type", "owner", "driveKey"]).contains) == true {
+        argument = json
+      }
+      return
     }
+    do { argument = try onlyObject() } catch { throw Self.naming(source: error) }
+  }
+
+  private static func beginsWithObject(_ bytes: ArraySlice<UInt8>) -> Bool {
+    let bytesOfMarks: [UInt8] = [0xef, 0xbb, 0xbf, 0xfe, 0xff]
+    return bytes.first { $0 > 0x20 && !bytesOfMarks.contains($0) } == UInt8(ascii: "{")
   }
 
   /// May be asked again with another coding.
@@ -79,17 +91,14 @@ struct SingleRequest {
     if dialect.encoding == .utf8 {
       var start = [UInt8](repeating: 0, count: 1 << 16)
       let count = max(0, pread(0, &start, start.count, 0))
-      let bytesOfMarks: [UInt8] = [0xef, 0xbb, 0xbf, 0xfe, 0xff]
-      guard start[..<count].first(where: { $0 > 0x20 && !bytesOfMarks.contains($0) }) == UInt8(ascii: "{") else {
-        return .none
-      }
+      guard Self.beginsWithObject(start[..<count]) else { return .none }
     }
-    var reader = StandardInput.reader(fields: nil, dialect)
-    return try onlyObject(in: &reader)
+    return try onlyObject()
   }
 
   /// A file with several objects is no request, and may be meant for a later command of a script.
-  private mutating func onlyObject(in reader: inout RequestReader) throws(ToolError) -> JSON? {
+  private mutating func onlyObject() throws(ToolError) -> JSON? {
+    var reader = StandardInput.reader(fields: nil, dialect)
     guard let item = try reader.next() else { return .none }
     let json: JSON
     do { json = try item.content.get() } catch { throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))") }

@@ -1,3 +1,4 @@
+import CTee
 import Glibc
 import Tables
 import ToolKit
@@ -15,16 +16,25 @@ enum StandardInput {
     return fstat(0, &status) == 0 ? status.st_mode & S_IFMT : 0
   }
 
-  /// Whether a pipe feeds this very command, and has something to read. A pipe that the parent process reads belongs to a loop
-  /// or a script around the command. One that stays silent was merely left open, as ssh does.
-  static var isFedByPipe: Bool {
-    var (own, parent) = (stat(), stat())
-    guard kind == S_IFIFO, fstat(0, &own) == 0 else { return false }
-    if stat("/proc/\(getppid())/fd/0", &parent) != 0 || (parent.st_dev, parent.st_ino) == (own.st_dev, own.st_ino) {
-      return false
-    }
+  /// The first bytes in a pipe, which stay there for the next reader; empty for other input.
+  ///
+  /// A shell makes a pipe just before its commands start. So an older pipe that is still silent was merely left open, as by ssh.
+  static func beginningOfPipe() -> [UInt8] {
+    var (status, now, ends) = (stat(), timespec(), [Int32](repeating: 0, count: 2))
+    guard kind == S_IFIFO, fstat(0, &status) == 0, clock_gettime(CLOCK_REALTIME, &now) == 0 else { return [] }
+    let age = (now.tv_sec - status.st_ctim.tv_sec) * 1_000 + (now.tv_nsec - status.st_ctim.tv_nsec) / 1_000_000
     var request = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
-    return poll(&request, 1, 1_000) > 0
+    guard poll(&request, 1, Int32(min(max(1_000 - age, 0), 1_000))) > 0, pipe(&ends) == 0 else { return [] }
+    defer { for end in ends { close(end) } }
+    var bytes = [UInt8](repeating: 0, count: max(0, tee(0, ends[1], 1 << 16, 0)))
+    return bytes.isEmpty || read(ends[0], &bytes, bytes.count) != bytes.count ? [] : bytes
+  }
+
+  /// Whether the parent process may have the same input, like a loop, a script or `timeout`.
+  static var isInherited: Bool {
+    var (own, parent) = (stat(), stat())
+    guard fstat(0, &own) == 0, stat("/proc/\(getppid())/fd/0", &parent) == 0 else { return true }
+    return (parent.st_dev, parent.st_ino) == (own.st_dev, own.st_ino)
   }
 
   /// What messages call it: the name of its file, if it has one.
