@@ -20,7 +20,8 @@ extension CompactionHold {
     case .openConflicts: "repair or dismiss the conflicts that \(here: "ab-linearize conflicts --open") lists"
     case .member(_, hasBacklog: true): "wait until \(here: "registry-admin status --wait-indexed") returns"
     case .member(_, hasBacklog: false):
-      "connect that member, or remove it with \(here: "registry-admin remove-writer \(SafeText.word(memberName))")"
+      "connect that member; if it is lost for good, with the writes that only it has, run "
+        + "\(here: "registry-admin remove-writer \(SafeText.word(memberName))")"
     }
   }
 

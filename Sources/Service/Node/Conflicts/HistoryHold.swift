@@ -8,7 +8,8 @@ package struct HistoryHold: Equatable {
   package enum Cause: Equatable {
     /// Listing or repairing a conflict needs the history from the last state that both of its writes had seen.
     case openConflicts(count: Int)
-    /// A member has missed writes, and may overwrite them. Only their history shows such a loss.
+    /// A member has missed writes, and may overwrite them; only their history shows such a loss. Or the member may yet say that a
+    /// write of a closed conflict was merely accepted.
     case member(Fixed32, hasBacklog: Bool)
   }
 
@@ -24,16 +25,30 @@ package struct HoldSearch {
 
   package init(_ order: StoredSignedOrder) { (self.order, cache) = (order, StepCache(order)) }
 
-  /// - Parameter known: what the node has found so far. The search examines the rest of the order by itself.
-  package func holdOfConflicts(after known: ConflictIndex) throws -> HistoryHold? {
-    var index = try known.fits(order) ? known.beforeFilledGap(in: order) ?? known : ConflictIndex()
+  /// - Parameters:
+  ///   - index: what the node has found so far. The search adds the rest of the order.
+  ///   - isUp: whether a member is known to run. It has then listed its accepted writes.
+  package func holdsOfConflicts(_ index: inout ConflictIndex, isUp: (Fixed32) -> Bool) throws -> [HistoryHold] {
+    index = try index.fits(order) ? index.beforeFilledGap(in: order) ?? index : ConflictIndex()
     let finder = try index.finder(in: order)
     while try index.advance(finder, in: order, limit: 10_000) {}
     try index.review(finder, in: order)
-    guard !index.open.isEmpty else { return nil }
+    let removed = try lastState()?.removed ?? []
+    let awaited = index.awaited.byWriter.filter { !isUp($0.key) && !removed.contains($0.key) }.sorted {
+      $0.key < $1.key
+    }
+    let holds = try awaited.map {
+      HistoryHold(cause: .member($0, hasBacklog: false), viewLength: try firstKept(for: $1))
+    }
+    guard !index.open.isEmpty else { return holds }
+    let length = try firstKept(for: Array(index.open.values))
+    return [HistoryHold(cause: .openConflicts(count: index.open.count), viewLength: length)] + holds
+  }
+
+  private func firstKept(for marks: [ConflictMark]) throws -> UInt64 {
     // A later entry of a log has seen all that an earlier one has.
     var firsts: [Fixed32: (entry: Checkout, before: OrderState)] = [:]
-    for place in Set(index.open.values.flatMap { [$0.loser.place, $0.place] }).sorted() {
+    for place in Set(marks.flatMap { [$0.loser.place, $0.place] }).sorted() {
       guard case let step?? = try ifStored({ try order.step(after: order.state(atMost: place)) }) else { continue }
       for entry in step.ignored + step.applied where firsts[entry.key] == nil {
         firsts[entry.key] = (entry, step.before)
@@ -42,7 +57,7 @@ package struct HoldSearch {
     let lengths = try firsts.values.map { entry, before in
       try ifStored { try lastState(seenBy: clock(of: entry, after: before), upTo: before) }.map(Self.firstKept) ?? 0
     }
-    return HistoryHold(cause: .openConflicts(count: index.open.count), viewLength: lengths.min() ?? 0)
+    return lengths.min() ?? 0
   }
 
   /// - Parameter isUp: whether a member is known to follow the others. Its next write will then have seen all signed writes.

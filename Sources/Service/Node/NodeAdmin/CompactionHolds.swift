@@ -30,26 +30,24 @@ struct CompactionHolds {
   ///
   /// - Parameter waits: whether to give a member that is not silent some time to send a heartbeat, and to get its writes signed.
   func all(before length: UInt64, waits: Bool) throws -> [CompactionHold] {
+    var index = ConflictIndex.read(in: directory)
     while true {
       let nodes = LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status?.nodes ?? []
       // A member still counts as up for some seconds after it was cut off.
       let elapsed = ContinuousClock.now - start
       let heard = nodes.filter { $0.server != nil && $0.silence.map { .milliseconds($0) < elapsed } == true }.map(\.key)
+      func isUp(_ member: Fixed32) -> Bool { member == node.localKey || heard.contains(member) }
       let search = HoldSearch(try StoredSignedOrder(node.store, node.look { try StoredSignedOrder.Extent(node.base) }))
-      var holds = try search.holdsOfMembers { $0 == node.localKey || heard.contains($0) }.filter {
-        $0.viewLength < length
-      }
-      let mayEnd = holds.allSatisfy { hold in
+      let found = try search.holdsOfConflicts(&index, isUp: isUp) + search.holdsOfMembers(isUp: isUp)
+      let holds = found.filter { $0.viewLength < length }
+      let mayShrink = holds.contains { hold in
         guard case .member(let key, _) = hold.cause else { return false }
         return nodes.contains { $0.key == key && $0.server != nil && $0.presence != .silent }
       }
-      if waits, !holds.isEmpty, mayEnd, elapsed < Self.patience {
+      if waits, mayShrink, elapsed < Self.patience {
         LiveStatus.requestVotes(directory: directory)
         usleep(200_000)
         continue
-      }
-      if let hold = try search.holdOfConflicts(after: ConflictIndex.read(in: directory)), hold.viewLength < length {
-        holds.insert(hold, at: 0)
       }
       return try holds.map { hold in
         guard case .member(let key, _) = hold.cause else { return CompactionHold(hold: hold, memberName: "") }

@@ -203,19 +203,25 @@ package struct CompactionRun {
   /// - Returns: the holds at which the compaction stops early.
   private mutating func respectHolds(_ whenHeld: WhenHeld) throws -> [CompactionHold] {
     let search = CompactionHolds(node, directory: directory)
-    checkedPlan = try makePlan(node)
-    guard let plan = checkedPlan else { return [] }
-    // Freeing stale blocks gives up all earlier states.
-    let length =
-      try plan.staleCount > 0 ? node.look { try node.base.view(RegistryView.name).signedLength } : plan.cut.state
+    let length: UInt64
+    if whenHeld == .stopEarly, case .keepStates(let first) = goal {
+      // A plan reads the whole tree, and a schedule tries again and again while a hold lasts.
+      length = first
+    } else {
+      checkedPlan = try makePlan(node)
+      guard let plan = checkedPlan else { return [] }
+      // Freeing stale blocks gives up all earlier states.
+      length =
+        try plan.staleCount > 0 ? node.look { try node.base.view(RegistryView.name).signedLength } : plan.cut.state
+    }
     var holds: [CompactionHold] = []
     for found in try search.all(before: length, waits: whenHeld != .goOn) {
       let isEndless = if case .openConflicts = found.hold.cause { try !search.canEndConflicts } else { false }
       if whenHeld == .goOn || isEndless { host.notice(.givesUp(found)) } else { holds.append(found) }
     }
-    guard let first = holds.map(\.hold.viewLength).min() else { return [] }
-    guard whenHeld == .stopEarly else { throw Failure.held(holds) }
-    goal = .keepStates(from: first)
+    if whenHeld == .refuse, !holds.isEmpty { throw Failure.held(holds) }
+    guard whenHeld == .stopEarly else { return [] }
+    goal = .keepStates(from: holds.reduce(length) { min($0, $1.hold.viewLength) })
     checkedPlan = try makePlan(node)
     return holds
   }

@@ -29,7 +29,7 @@ enum CurrentRead {
     }
   }
 
-  @Sendable private static func unconfirmed(_ response: HTTPResponse) -> HTTPResponse {
+  @Sendable static func unconfirmed(_ response: HTTPResponse) -> HTTPResponse {
     var response = response
     // A cache would show a stored 203 again when the node later answers 304.
     if response.status == .ok { (response.status, response.fields["Cache-Control"]) = (.nonAuthoritative, "no-store") }

@@ -47,11 +47,18 @@ public struct Router: Sendable {
         refusal.status == .notFound || !isPlainRegistry,
         (try? access.right(of: request, needing: .read)) != nil
       else { return .answer(refusal.response) }
-      return Step.ask(Self.describe) { result in
+      let state = CallState()
+      var describe = Self.describe
+      describe.state = state
+      return Step.ask(describe) { result in
         .continuing {
           // Where too few indexers can confirm a state, the node's own must do.
           if case .failure(let failure) = result, FailureCode(failure.code) != .memberInDoubt { throw Refusal(failure) }
-          return try followingSchema(request)
+          do { return try followingSchema(request) } catch
+            where state.standing == .unconfirmed && request.method == .get
+          {
+            return .answer(CurrentRead.unconfirmed(Refusal(explaining: error).response))
+          }
         }
       }.reading(HTTPCallOptions.consistency(ofUnread: request, defaults))
     }

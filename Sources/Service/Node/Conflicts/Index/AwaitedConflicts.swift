@@ -10,6 +10,13 @@ struct AwaitedConflicts: Sendable {
 
   var count: Int { items.count }
 
+  /// The conflicts by the writers whose notes can open them.
+  var byWriter: [Fixed32: [ConflictMark]] {
+    items.values.reduce(into: [:]) { all, item in
+      for entry in item.entries { all[entry.key, default: []].append(item.mark) }
+    }
+  }
+
   mutating func add(_ mark: ConflictMark, awaiting entries: [Checkout]) {
     (items[mark.id], readLengths) = ((mark, entries), nil)
   }

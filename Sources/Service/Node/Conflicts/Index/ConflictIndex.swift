@@ -28,7 +28,7 @@ package struct ConflictIndex: Sendable {
   private(set) var open: [ConflictID: ConflictMark] = [:]
   /// The open conflicts that fail the node's health check.
   private var alarming: Set<ConflictID> = []
-  private var awaited = AwaitedConflicts()
+  private(set) var awaited = AwaitedConflicts()
   /// It is not in the file.
   package var releases = MemberReleases()
   private(set) var gaps: [Gap] = []

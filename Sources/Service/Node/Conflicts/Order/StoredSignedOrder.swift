@@ -67,8 +67,11 @@ package final class StoredSignedOrder: SignedOrder {
   /// Whether the blocks of the step at a place are missing because of a compaction. It keeps some states without their entries.
   func isCompacted(_ place: UInt64) throws -> Bool {
     guard start > 0 else { return false }
-    return try ifStored { try state(atMost: place).viewLength <= compactedLength }
-      ?? (place < firstState(after: 0)?.place ?? 0)
+    guard let state = try ifStored({ try state(atMost: place) }) else {
+      return try place < firstState(after: 0)?.place ?? 0
+    }
+    return try state.viewLength < compactedLength
+      || state.viewLength == compactedLength && ifStored({ try step(after: state) }) == nil
   }
 
   /// The length of a writer's log as far as the store has heard of it, with the blocks that are not fetched yet.
