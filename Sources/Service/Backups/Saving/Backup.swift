@@ -5,7 +5,8 @@ import Glibc
 import Hypercore
 package import HypercoreArchive
 import NodeAdmin
-package import RegistryNode
+package import Registry
+import RegistryNode
 
 /// One backup of a store, whose node may run.
 package struct Backup {

@@ -15,7 +15,7 @@ package struct BackupFindings {
   /// Nil without a database, and if a damaged copy cannot tell.
   package let completeness: Completeness?
   /// The programs that the database needs.
-  private let programs: [String]
+  package let programs: [String]
   /// Those of them whose files are not the pinned ones.
   private let alteredPrograms: [String]
   /// The entries without versions whose files are not all there.

@@ -55,7 +55,7 @@ public struct Router: Sendable {
           // Where too few indexers can confirm a state, the node's own must do.
           if case .failure(let failure) = result, FailureCode(failure.code) != .memberInDoubt { throw Refusal(failure) }
           do { return try followingSchema(request) } catch
-            where state.standing == .unconfirmed && request.method == .get
+            where state.standing == .unconfirmed && request.method == "GET"
           {
             return .answer(CurrentRead.unconfirmed(Refusal(explaining: error).response))
           }
