@@ -254,7 +254,8 @@ let package = Package(
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
     library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
     library(
-      "Tools/Shared/NodeToolKit", ["Pipelines", "NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
+      "Tools/Shared/NodeToolKit",
+      ["Pipelines", "NodeServer", "NodeAdmin", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
     tool(
       "hc-log",
       [
@@ -460,7 +461,7 @@ let package = Package(
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Hyperdrive", "JSON",
-        "RegistryClient", "NodeAdmin",
+        "RegistryClient", "NodeAdmin", "Conflicts",
       ], path: "Tests/Simulation/SimulationKit", swiftSettings: settings),
     .executableTarget(
       name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulation/simulate", swiftSettings: settings),

@@ -17,7 +17,7 @@ extension CompactionHold {
 
   var remedy: String {
     switch hold.cause {
-    case .openConflicts: "repair or dismiss the conflicts that \(here: "ab-linearize conflicts --open") lists"
+    case .openConflicts: "repair or dismiss the conflicts with \(here: "registry-admin repair")"
     case .member(_, hasBacklog: true): "wait until \(here: "registry-admin status --wait-indexed") returns"
     case .member(_, hasBacklog: false):
       "connect that member; if it is lost for good, with the writes that only it has, run "

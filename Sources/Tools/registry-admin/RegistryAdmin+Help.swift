@@ -56,6 +56,14 @@ extension RegistryAdmin: ToolHelp {
     Add a snapshot to a repository, and keep those of the last 30 days:
       registry-admin backup --repository backups --keep-within 30d
     """,
+    "repair": """
+    See what a partition has lost, and bring it back:
+      registry-admin repair --dry-run
+      registry-admin repair
+    Carry out one refused write, and give up the rest:
+      registry-admin repair --id 3fa9c1d2
+      registry-admin repair --dismiss
+    """,
     "fetch-programs": """
     See which programs this node lacks, then install them:
       registry-admin fetch-programs --dry-run

@@ -35,7 +35,7 @@ struct RegistryAdmin: ToolCommand {
         name: "Recovery",
         subcommands: [
           RestoreCommand.self, SnapshotsCommand.self, AdoptCommand.self, RecoverQuorumCommand.self,
-          RecomputeCommand.self, CompactCommand.self,
+          RecomputeCommand.self, RepairCommand.self, CompactCommand.self,
         ]),
     ])
 }

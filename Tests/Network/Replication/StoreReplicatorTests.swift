@@ -50,6 +50,54 @@ import Testing
     #expect(pair.wire.initiator.stream?.coreCount == 1)
   }
 
+  /// A store with a log, and one that has fetched it.
+  private func replicatedLog() throws -> (pair: Pair, log: Hypercore, copy: Hypercore) {
+    let pair = try Pair()
+    let log = try pair.stores[0].get(name: "a")
+    let copy = try pair.stores[1].get(key: log.key)
+    try log.append(testBlocks(0..<3))
+    pair.replicators[0].activate(log)
+    pair.replicators[1].activate(copy)
+    try pair.run()
+    return (pair, log, copy)
+  }
+
+  private func grow(_ log: Hypercore, in pair: Pair) throws {
+    try log.append(testBlocks(3..<6))
+    try pair.replicators[0].logsChanged()
+    try pair.run()
+  }
+
+  private func pass(until end: UInt64, in pair: Pair) throws {
+    while let time = pair.replicators.compactMap(\.nextDeadline).min(), time <= end {
+      for replicator in pair.replicators { replicator.expire(at: time) }
+      try pair.wire.run(now: time) { for replicator in pair.replicators { replicator.flush() } }
+    }
+  }
+
+  /// An honest peer refuses many requests when it compacts.
+  @Test(arguments: [0, 1]) func aPauseForRefusalsEndsAndStopsNoAnswers(side: Int) throws {
+    let (pair, log, copy) = try replicatedLog()
+    let peer = try #require(pair.replicators[side].core(log.discoveryKey)?.peers.first)
+    (peer.refusals, peer.refusalRound) = (31, .max)
+    peer.countRefusal(isInvalid: false)
+    try grow(log, in: pair)
+    #expect(copy.contiguousLength == (side == 0 ? 6 : 3))
+    try pass(until: 5_000, in: pair)
+    #expect(copy.contiguousLength == 6 && peer.pause == nil)
+  }
+
+  @Test func aChannelIsOpenedAnewIfThePeerIgnoresRequests() throws {
+    let (pair, log, copy) = try replicatedLog()
+    pair.replicators[0].core(log.discoveryKey)?.peers.first?.pause = .invalidData("as another program may judge")
+    try grow(log, in: pair)
+    try pass(until: 19_000, in: pair)
+    #expect(copy.contiguousLength == 3)
+    try pass(until: 20_000, in: pair)
+    #expect(copy.contiguousLength == 6)
+    #expect(pair.replicators[1].core(log.discoveryKey)?.peers.first?.silenceLimit == 40_000)
+  }
+
   /// The other side may learn of a log later, without saying so. Then it stays open, even if neither side downloads.
   @Test func rejectedLogIsOfferedAgain() throws {
     let pair = try Pair()

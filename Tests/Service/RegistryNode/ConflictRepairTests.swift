@@ -98,7 +98,8 @@ import Testing
     }
 
     func advice(at number: Int) throws -> (requests: [JSON], left: [JSON]) {
-      let answer = try ConflictIndex().requests(in: order(at: number), ConflictSelection(), limit: 1_000)
+      let answer = try ConflictIndex().requests(
+        in: order(at: number), ConflictSelection(), ConflictChoice(), limit: 1_000)
       return (try #require(answer["requests"]?.array), try #require(answer["left"]?.array))
     }
 

@@ -201,6 +201,24 @@ import Testing
     }
   }
 
+  @Test func aForgottenRefusalIsNoSuccessAndStaysInTheHistory() throws {
+    let cluster = try cluster(seed: 14)
+    let creation: (String, JSON) = ("write", ["changes": [["put": "row", "record": ["id": 1], "ifAbsent": true]]])
+    #expect(try kinds(cluster, creation, creation) == ["refused"])
+    let (node, conflicts) = (cluster.members[0].node, try list(at: cluster.members[0]))
+    let keys = try node.records.refusalKeys(before: .max)
+    #expect(try keys.count == 1 && node.records.refusalKeys(before: 2).isEmpty)
+    let others = [[], [0xfb] + "definition".utf8, Array(keys[0].prefix(73))]
+    for _ in 0..<2 { try WriteBatch.commit([.forgetRefusals(keys + others)], at: node) }
+    let later = cluster.call(at: 0, "patch-row", ["id": 1, "x": 1])
+    try join(cluster)
+    #expect(try node.records.refusalKeys(before: .max).isEmpty)
+    #expect(try list(at: cluster.members[1]) == conflicts)
+    let ticket = try #require(conflicts?.first?["lost"]?["ticket"])
+    #expect(cluster.call(at: 1, "outcome", ticket) == "FATE_UNKNOWN")
+    #expect(cluster.call(at: 1, "outcome", later) == [:])
+  }
+
   @Test func mergesConflictOnlyInTheSameMember() throws {
     let cluster = try cluster(seed: 9)
     func merge(_ more: JSON) -> (String, JSON) { ("patch-row", ["id": 1, ".merge": ["more": more]]) }
@@ -247,8 +265,8 @@ import Testing
   /// The field `more` in the requests that repair all conflicts.
   private func repairedValues(_ cluster: MemoryCluster) throws -> [JSON?] {
     let order = try order(at: cluster.members[0])
-    let requests = try ConflictIndex().requests(in: order, ConflictSelection(), limit: 100)["requests"]?.array
-    return try #require(requests).map { $0["changes"]?[0]?["record"]?["more"] }
+    let requests = try ConflictIndex().plan(in: order, ConflictChoice(), dismisses: false).requests
+    return requests.map { $0.request["changes"]?[0]?["record"]?["more"] }
   }
 
   @Test func aProgramLosesToAPutButReplacesNothing() throws {

@@ -52,6 +52,10 @@ import Glibc
     }
   }
 
+  @Test func repairsAndCompactionsLoseNoSumAndDoubleNone() {
+    #expect(throws: Never.self, "scripts/simulate --repairs --seed 1") { try RepairWorld(seed: 1).run() }
+  }
+
   @Test func theOperatorRunsTheRealPlans() throws {
     // Which world has which event changes with the code, so worlds run until each event has occurred.
     var missing: Set = ["recover-quorum", "rotate", "background"]

@@ -5,18 +5,17 @@ struct Options {
   var settings = WorldSettings(seed: 1, minutes: 60)
   var seeds: ClosedRange<UInt64> = 1...1
   var isTraced = false
-  var isSteady = false
-  var isMixed = false
+  /// The option that chooses a special kind of world; nil for one with faults.
+  var kind: String?
 
   struct Wrong: Error {
     let text: String
   }
 
   mutating func parse(_ words: [String]) throws(Wrong) {
-    let kinds = ["--steady", "--mixed"]
-    if let kind = words.first(where: kinds.contains) {
-      isSteady = kind == "--steady"
-      isMixed = kind == "--mixed"
+    let kinds = ["--steady", "--mixed", "--repairs"]
+    kind = words.first(where: kinds.contains)
+    if let kind {
       settings.minutes = 0.15
       let decided = ["--nodes", "--dht", "--faults", "--sync", "--drop-hashes"] + kinds.filter { $0 != kind }
       if let other = words.first(where: decided.contains) {

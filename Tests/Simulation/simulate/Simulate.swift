@@ -21,12 +21,10 @@ import Glibc
   private static func run(_ seed: UInt64, _ options: Options) -> Bool {
     var settings = options.settings
     settings.seed = seed
-    let steady = options.isSteady ? SteadyWorld(seed: seed, minutes: settings.minutes) : nil
-    let mixed = options.isMixed ? MixedWorld(seed: seed) : nil
-    let world = steady?.world ?? mixed?.world ?? World(settings)
+    let (world, live) = make(options.kind, settings)
     if options.isTraced { world.onEvent = { say($0 + "\n") } }
     do {
-      let report = try steady?.run() ?? mixed?.run() ?? world.run().description
+      let report = try live()
       print("seed \(seed): \(report)")
       fflush(nil)
       return true
@@ -34,11 +32,26 @@ import Glibc
       print("seed \(seed): FAILED: \(error)")
       fflush(nil)
       say("The newest events:\n" + world.recentEvents.map { "  \($0)\n" }.joined())
-      var arguments = settings.arguments
-      if steady != nil { arguments = "--steady --seed \(seed) --minutes \(settings.minutes)" }
-      if mixed != nil { arguments = "--mixed --seed \(seed)" }
+      let arguments = options.kind.map { "\($0) --seed \(seed) --minutes \(settings.minutes)" } ?? settings.arguments
       say("Repeat it with: scripts/simulate \(arguments) --trace\n")
       return false
+    }
+  }
+
+  private static func make(_ kind: String?, _ settings: WorldSettings) -> (World, run: () throws -> String) {
+    switch kind {
+    case "--steady":
+      let steady = SteadyWorld(seed: settings.seed, minutes: settings.minutes)
+      return (steady.world, steady.run)
+    case "--mixed":
+      let mixed = MixedWorld(seed: settings.seed)
+      return (mixed.world, mixed.run)
+    case "--repairs":
+      let repairs = RepairWorld(seed: settings.seed)
+      return (repairs.world, repairs.run)
+    default:
+      let world = World(settings)
+      return (world, { try world.run().description })
     }
   }
 

@@ -82,7 +82,8 @@ const common = {
     request: sequence({ action: settingAction, name: c.uint8array, parent: c.fixed32, value: c.uint8array })
   },
   drop: { id: 2 ** 20 + 6, request: sequence({ parent: c.fixed32, text: c.uint8array, records: c.uint8array }) },
-  resolve: { id: 2 ** 20 + 7, request: sequence({ conflict: c.fixed(16), message: c.uint8array }) }
+  resolve: { id: 2 ** 20 + 7, request: sequence({ conflict: c.fixed(16), message: c.uint8array }) },
+  'forget-refusals': { id: 2 ** 20 + 8, request: c.array(c.uint8array) }
 }
 
 /** The bytes in the id of a version. */

@@ -230,6 +230,21 @@ const handlers = {
     }
   },
 
+  async 'forget-refusals' (keys, { view }) {
+    /** @type {Map<string, number>} */
+    const lasts = new Map()
+    for (const key of keys) {
+      const [name, log, length] = /^(refused\/[0-9a-f]{64})\/(\d+)$/.exec(b4a.toString(key.subarray(1))) ?? []
+      if (key[0] !== 0xfb || !name || !await view.note(name)) continue
+      await view.setNote(name, null)
+      lasts.set(log, Math.max(Number(length), lasts.get(log) ?? 0))
+    }
+    for (const [log, length] of [...lasts].sort(([a], [b]) => a < b ? -1 : 1)) {
+      const old = await view.note(log)
+      if (length > Number(old ? b4a.toString(old) : 0)) await view.setNote(log, `${length}`)
+    }
+  },
+
   async configure ({ action, name, parent, value }, place) {
     const { definition, view } = place
     const noteName = b4a.concat([b4a.from('setting/'), name])

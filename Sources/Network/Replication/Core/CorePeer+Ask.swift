@@ -19,6 +19,7 @@ extension CorePeer {
     entry.load = pace.load(ofSize: blockByteCount, beside: requests.blockCount)
     entry.start = request.upgrade?.start ?? 0
     if entry.fork == 0 { entry.fork = replicator.state.fork }
+    if entry.hasBlock, requests.blockCount == 0 { silenceCheck = replicator.now + silenceLimit }
     let id = requests.insert(entry)
     send(.request, RequestMessage(id: id, fork: entry.fork, request: request, priority: priority))
   }

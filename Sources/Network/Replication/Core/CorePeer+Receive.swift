@@ -168,7 +168,8 @@ extension CorePeer {
     refusalRound = replicator.round
     if isInvalid { invalidRefusals += 1 } else { refusals += 1 }
     let limit = replicator.settings.maximumRefusals
-    if max(refusals, invalidRefusals) >= limit && pause == nil { pause = .refusals(limit: limit) }
+    guard max(refusals, invalidRefusals) >= limit, pause == nil else { return }
+    (pause, pauseEnd) = (.refusals(limit: limit), replicator.now + replicator.settings.refusalPauseMilliseconds)
   }
 
   private func receiveData(_ payload: ArraySlice<UInt8>) throws {

@@ -24,7 +24,7 @@ extension CorePeer {
       return send(.noData, NoDataMessage(request: request.id, reason: .notAvailable))
     }
     let state = replicator.state
-    if request.request.block != nil && (state.isFrozen || pause != nil && !replicator.settings.allowsPush) { return }
+    if request.request.block != nil && (state.isFrozen || isDistrusted && !replicator.settings.allowsPush) { return }
     guard request.fork == state.fork else { return try refuse(request) }
     let parts = request.request
     if let block = parts.block, parts.seek == nil, parts.upgrade == nil, !parts.manifest, state.length > 0 {

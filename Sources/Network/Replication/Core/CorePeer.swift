@@ -91,6 +91,14 @@ public final class CorePeer {
   /// The next block of the current run, and the end of the subtree whose root was known: see ``levels(to:)``.
   var run: (next: UInt64, end: UInt64) = (.max, 0)
   var pause: CoreReplicationStatus.PauseReason?
+  /// When a pause for refusals ends.
+  var pauseEnd: UInt64?
+  /// How often the channel was opened anew on this connection, since the peer had ignored requests.
+  var silenceCount = 0
+  /// When to look whether the peer ignores requests for blocks.
+  var silenceCheck: UInt64?
+  /// Whether the channel was closed for that reason.
+  private(set) var hasIgnoredRequests = false
   /// Whether a conflict check was sent and not yet answered.
   var isProbing = false
   var refusals = 0
@@ -133,6 +141,9 @@ public final class CorePeer {
 
   /// Whether the other side has announced a block.
   package func has(_ index: UInt64) -> Bool { have.contains(index) }
+
+  /// A peer that has only refused requests is still served.
+  var isDistrusted: Bool { if case .invalidData = pause { true } else { false } }
 
   var hasRequests: Bool { !queue.isEmpty || sections.hasRequests }
 
@@ -177,18 +188,41 @@ public final class CorePeer {
     var earliest = isSpacing ? nextAsk : .max
     for penalty in penalties { earliest = min(earliest, penalty.time) }
     if let lateNews, isActive { earliest = min(earliest, lateNews) }
+    if let pauseEnd { earliest = min(earliest, pauseEnd) }
+    if let silenceCheck, requests.blockCount > 0 { earliest = min(earliest, silenceCheck) }
     return earliest == .max ? nil : earliest
   }
 
-  /// Sends the delayed refusals of invalid requests that are due at `now`.
+  /// Runs everything that is due at `now`, such as the delayed refusals of invalid requests.
   public func expire(at now: UInt64) {
     replicator.advance(to: now)
     if let lateNews, lateNews <= now, isActive { announceLate() }
+    if let pauseEnd, pauseEnd <= now { resume() }
+    if let silenceCheck, silenceCheck <= now { checkSilence(at: now) }
     let due = penalties.filter { $0.time <= now }
     guard !due.isEmpty else { return }
     penalties.removeAll { $0.time <= now }
     for penalty in due { send(.noData, NoDataMessage(request: penalty.request, reason: .invalidRequest)) }
     carrier.setNeedsFlush()
+  }
+
+  private func resume() {
+    pauseEnd = nil
+    guard case .refusals = pause else { return }
+    (pause, refusals, invalidRefusals) = (nil, 0, 0)
+    askAgain()
+  }
+
+  var silenceLimit: UInt64 { replicator.settings.reopeningMilliseconds << min(silenceCount, 10) }
+
+  /// JavaScript, and hypertools 0.6.0, answer no request for a block once they have paused a peer. Only a new channel ends that.
+  private func checkSilence(at now: UInt64) {
+    silenceCheck = requests.entries.lazy.filter(\.hasBlock).map(\.time).min().map {
+      max($0, lastDelivery) + silenceLimit
+    }
+    guard let time = silenceCheck, time <= now else { return }
+    (silenceCheck, hasIgnoredRequests) = (nil, true)
+    close()
   }
 
   // MARK: Sending

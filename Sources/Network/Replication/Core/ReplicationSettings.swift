@@ -11,8 +11,13 @@ public struct ReplicationSettings: Sendable {
   public var maximumQueuedRequests = 16_384
   /// Number of bytes waiting on a carrier above which no more requests are answered.
   public var maximumQueuedByteCount = 4 << 20
-  /// Number of refusals of one kind, "not available" or "invalid", after which a peer gets no more requests.
+  /// Number of refusals of one kind, "not available" or "invalid", after which a peer gets no requests for a while.
   public var maximumRefusals = 32
+  /// How long that pause lasts, in milliseconds. An honest peer refuses many requests when it compacts.
+  package var refusalPauseMilliseconds: UInt64 = 5_000
+  /// Time without an answer to a request for a block after which the log's channel is opened anew, in milliseconds. It doubles
+  /// each time, so that a slow link gets its blocks through.
+  package var reopeningMilliseconds: UInt64 = 20_000
   /// Number of invalid requests of one peer that ends the connection.
   public var maximumInvalidRequests = 64
   /// Time without any block from a peer after which its blocks are requested from another one as well, in milliseconds.

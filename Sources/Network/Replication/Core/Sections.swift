@@ -93,7 +93,7 @@ struct Sections {
     let replicator = peer.replicator
     while peer.isActive, peer.takesOutput, let request = peer.sections.queue.popFirst() {
       let state = replicator.state
-      guard replicator.settings.uploads, !state.isFrozen, peer.pause == nil, request.fork == state.fork,
+      guard replicator.settings.uploads, !state.isFrozen, !peer.isDistrusted, request.fork == state.fork,
         request.length <= state.length,
         request.blocks.upperBound <= state.length,
         let section = try server.section(request.blocks, length: request.length, byteCount: 4 * byteCount)

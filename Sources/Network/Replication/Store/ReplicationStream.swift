@@ -215,8 +215,15 @@ public final class ReplicationStream {
   /// When to call ``expire(at:)`` next; nil while nothing is scheduled.
   var nextDeadline: UInt64? { rejections.nextTime }
 
-  /// Offers rejected logs again if they are due and still in use.
-  func expire(at now: UInt64) { offer(rejections.takeDue(now)) }
+  /// Offers rejected logs again if they are due and still in use, and reopens the channels on which requests were ignored.
+  func expire(at now: UInt64) {
+    offer(rejections.takeDue(now))
+    for channel in inOrder(cores.filter(\.value.peer.hasIgnoredRequests).keys) {
+      guard let known = cores[channel] else { continue }
+      open(known.core)
+      peer(of: known.core.replicator)?.silenceCount = known.peer.silenceCount + 1
+    }
+  }
 
   /// Offers all rejected logs that are still in use again, and resets their delays.
   func offerAgain() { offer(rejections.takeAll()) }

@@ -32,6 +32,8 @@ struct FastForwardState {
   var checkpoint: Fixed32?
   /// Whether a new base holds back the founder's long log, since it is about to skip it.
   var isSeeking = false
+  /// See ``Survey/holdsLastCopy``.
+  var holdsLastCopy = false
   /// The time of the last survey, the state of the base then, and whether something may have happened since.
   var surveyed: (time: UInt64, core: Fixed32, indexedLength: UInt64)?
   var hasNews = false
@@ -56,6 +58,9 @@ extension Autobase {
   /// Whether the base neither fetches log entries nor votes, since it is about to skip them. One that gives way skips none,
   /// and the other indexers would wait for its turns.
   var holdsBack: Bool { isFastForwarding && fastForwardState.running?.isGivingWay != true }
+
+  /// Whether the base stays apart from the indexers that have replaced its own, since it could not replay its signed writes there.
+  package var holdsLastCopy: Bool { fastForwardState.holdsLastCopy }
 
   /// What the running fast-forward waits for, as text for people; nil if none is running.
   public var fastForwardWait: String? {
@@ -253,6 +258,8 @@ extension FastForwardState {
       eagerTime = now
     }
     (needs, lengths, checkpoint) = (survey.logs.needs, survey.lengths, survey.checkpoint)
+    // The other side's new heads need new blocks, and the verdict stands while those are on their way.
+    holdsLastCopy = survey.holdsLastCopy || holdsLastCopy && !lengths.isEmpty
     // Every node adds two blocks to the system view.
     let founder = (base.readers[base.key]?.source as? LoggedMessages)?.log
     let isLong = founder.map { $0.length >= $0.contiguousLength + FastForward.defaultMinimum / 2 } ?? false

@@ -18,7 +18,8 @@ import Hypercore
 /// * **Whole copies.** A writer that has all blocks of its views fetches all of the new ones before it moves, unless the
 ///   signers, or peers without offers, lack some too. Others fetch them afterwards, and become indexers when they have them.
 ///
-/// Nothing is lost by a move: what members wrote on either core is in their logs, and is ordered again.
+/// Nothing is lost by a move: what members wrote on either core is in their logs, and is ordered again. A base whose
+/// compaction has deleted such entries stays where it is.
 struct FastForward {
   static let patienceMilliseconds: UInt64 = 5_000
   static let defaultMinimum: UInt64 = 16

@@ -25,6 +25,8 @@ struct Survey {
   private(set) var chain: [Link] = []
   /// The lengths at which other cores are being read. They stay, since each new head would need other blocks.
   private(set) var lengths: [Fixed32: UInt64] = [:]
+  /// Whether a better state is no lead, since it lacks signed writes whose log entries a compaction has deleted here.
+  private(set) var holdsLastCopy = false
   var logs: WriterLogs
 
   private let base: Autobase
@@ -120,7 +122,23 @@ struct Survey {
       if !needs.isEmpty { return lengths[id.core] = other.length }
     }
     guard checkpoint != nil || theirs.beats(ours) else { return }
-    leads.append(Lead(id: id, state: state, standing: theirs, isApart: replacements != ownReplacements))
+    let isApart = replacements != ownReplacements
+    if isApart, checkpoint == nil, try !canReplay(on: id.core, at: known, least: length) { return }
+    leads.append(Lead(id: id, state: state, standing: theirs, isApart: isApart))
+  }
+
+  /// Whether the logs here have all entries that another core has yet to order; false while that is not known.
+  private mutating func canReplay(on core: Fixed32, at known: UInt64?, least length: UInt64) throws -> Bool {
+    let cuts = try base.readers.all.map { reader in
+      (reader.key, try ((reader.source as? LoggedMessages)?.log as? StoredWriterLog)?.historyStart ?? 0)
+    }
+    guard cuts.contains(where: { $1 > 0 }) else { return true }
+    var needs = NeededBlocks()
+    defer { logs.needs.merge(needs) }
+    guard let other = try SignedSystem(core, length: known, least: length, base, &needs) else { return false }
+    let gaps = try cuts.filter { writer, start in try start > other.member(writer, &needs)?.member.length ?? 0 }
+    if !needs.isEmpty { lengths[core] = other.length } else if !gaps.isEmpty { holdsLastCopy = true }
+    return needs.isEmpty && gaps.isEmpty
   }
 
   /// The signers that are up and use a core. Where that is not known, it is assumed.

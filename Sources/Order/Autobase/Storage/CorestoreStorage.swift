@@ -113,6 +113,8 @@ final class StoredWriterLog: LocalLog {
   var keyPair: KeyPair? { core.keyPair }
   var key: Fixed32 { core.key }
   var manifest: Manifest? { core.manifest }
+  /// The entries before this index were deleted by a compaction.
+  var historyStart: UInt64 { get throws { try core.cut().start } }
   var length: UInt64 { core.length }
   var contiguousLength: UInt64 { core.contiguousLength }
   var cut: Cut { core.contiguousLength < core.length ? (try? core.cut()) ?? .none : .none }

@@ -83,6 +83,11 @@ package enum FailureCode: String, CaseIterable, Sendable {
   /// Whether this answer of the method `outcome` is final. After any other failure, the write may still take effect.
   package var isOutcome: Bool { kind == .refusal && self != .notWritable && self != .notAuthorized }
 
+  /// Whether the failure concerns one repair of a conflict, so that the other repairs are still worth sending.
+  package var refusesOneRepair: Bool {
+    isOutcome && self != .memberInDoubt || self == .notAuthorized || self == .tooLarge
+  }
+
   /// Whether a newer schema might have given the call another answer.
   package var dependsOnSchema: Bool { [.unknownMethod, .otherSchema, .undecodable, .badRequest].contains(self) }
 

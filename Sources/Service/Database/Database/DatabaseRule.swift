@@ -101,6 +101,7 @@ package struct DatabaseRule {
       try note(reply: answer.reply, of: origin, in: view)
       reply = answer.reply
     case .eraseReplies(let keys): try Replies(view).erase(keys)
+    case .forgetRefusals(let keys): try view.forgetRefusals(keys)
     case .configure(let setting):
       try SettingTable(view.bee).apply(setting)
       guard let deletion = definition.carried(by: setting) else { break }

@@ -149,17 +149,6 @@ package final class DatabaseView {
 
   // MARK: Notes
 
-  /// Why the operation of a log entry did not hold; nil when it did, or is not applied yet.
-  package func refusal(of ticket: Ticket) throws -> WriteRefusal? {
-    try note(Self.name(ticket)).map { WriteRefusal(stored: $0) }
-  }
-
-  /// Whether the notes of refusals differ from those at an earlier length, at which an operation has ended.
-  package func hasRefusals(since length: UInt64) throws -> Bool {
-    let notes = KeyRange(gt: Self.key("refused/"), lt: Self.key("refused/") + [0xff])
-    return try !bee.diff(length, range: notes, limit: 1).collect().isEmpty
-  }
-
   /// The collections whose newest indexes lack records, until the operation `reindex` has put them there.
   package func incompleteCollections() throws -> [RecordCollection] {
     try definition().collections.filter { try reindexed($0.id) != nil }
@@ -199,8 +188,6 @@ package final class DatabaseView {
 
   func setReindexed(_ id: UInt64, _ key: [UInt8]?) throws { try setNote("reindex/\(id)", key) }
 
-  func setRefusal(_ refusal: WriteRefusal, of ticket: Ticket) throws { try setNote(Self.name(ticket), refusal.stored) }
-
   func setDefinition(_ definition: Definition) throws {
     try setNote("definition", definition.text)
     (earlier, knowledge) = (definition, .none)
@@ -213,8 +200,6 @@ package final class DatabaseView {
   func setNote(_ name: String, _ value: [UInt8]?) throws {
     if let value { try bee.put(Self.key(name), value) } else { try bee.delete(Self.key(name)) }
   }
-
-  private static func name(_ ticket: Ticket) -> String { "refused/\(ticket.noteName)" }
 
   static func key(_ name: String) -> [UInt8] { [notePrefix] + name.utf8 }
 }

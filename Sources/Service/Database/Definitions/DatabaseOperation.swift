@@ -23,6 +23,7 @@ package enum DatabaseOperation: Sendable {
     case configure
     case drop
     case resolve
+    case forgetRefusals
 
     package var name: String {
       switch self {
@@ -42,6 +43,7 @@ package enum DatabaseOperation: Sendable {
       case .configure: "configure"
       case .drop: "drop"
       case .resolve: "resolve"
+      case .forgetRefusals: "forget-refusals"
       }
     }
   }
@@ -75,6 +77,8 @@ package enum DatabaseOperation: Sendable {
   case rewrite([[UInt8]])
   /// Keys of the bee to delete, if they are those of replies.
   case eraseReplies([[UInt8]])
+  /// Keys of the bee to delete, if they are those of refusals.
+  case forgetRefusals([[UInt8]])
   case configure(SettingOperation)
   /// Ends a conflict, unless it has ended before. The message is the operation that repairs it, or empty for a dismissal.
   case resolve(ConflictID, message: [UInt8])
@@ -135,6 +139,7 @@ package enum DatabaseOperation: Sendable {
     case .resolve(let conflict, let repair): return message(.resolve, conflict.bytes, counted(repair))
     case .once(let operation): return message(.once, operation.encoded())
     case .rewrite(let keys): return message(.rewrite, prefixed(UInt64(keys.count), keys.flatMap(counted)))
+    case .forgetRefusals(let keys): return message(.forgetRefusals, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     case .eraseReplies(let keys): return message(.eraseReplies, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     }
   }
@@ -145,6 +150,11 @@ extension Definition {
   package func operation(_ message: [UInt8]) throws -> DatabaseOperation? {
     var reader = Reader(message.span.bytes)
     let id = try reader.uint()
+    func keys(_ reader: inout Reader) throws -> [[UInt8]] {
+      var keys: [[UInt8]] = []
+      for _ in 0..<(try reader.count()) { keys.append(try reader.buffer()) }
+      return keys
+    }
     switch DatabaseOperation.Common(rawValue: id) {
     case .addWriter: return .addWriter(try reader.buffer())
     case .addPlainWriter: return .addPlainWriter(try reader.buffer())
@@ -162,10 +172,9 @@ extension Definition {
     case .configure: return .configure(try reader.value())
     case .once: return .once(try reader.value())
     case .resolve: return try .resolve(reader.value(), message: reader.buffer())
-    case .rewrite, .eraseReplies:
-      var keys: [[UInt8]] = []
-      for _ in 0..<(try reader.count()) { keys.append(try reader.buffer()) }
-      return id == DatabaseOperation.Common.rewrite.rawValue ? .rewrite(keys) : .eraseReplies(keys)
+    case .rewrite: return .rewrite(try keys(&reader))
+    case .eraseReplies: return .eraseReplies(try keys(&reader))
+    case .forgetRefusals: return .forgetRefusals(try keys(&reader))
     case nil where isRegistry && ModelOperation.Kind(rawValue: id) != nil:
       return .model(try ModelOperation(decoding: message))
     case nil:
@@ -303,6 +312,8 @@ extension Definition {
         .drop, ["version": json["extension"] ?? json["version"] ?? .null, "ifUnchanged": .bool(!records.isEmpty)])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .rewrite(let keys): return common(.rewrite, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
+    case .forgetRefusals(let keys):
+      return common(.forgetRefusals, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .eraseReplies(let keys): return common(.eraseReplies, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .program(let program, let request): return (program.operation, try json(request, of: program))
     case .model(let operation):

@@ -16,8 +16,6 @@ package struct Conflict {
   package let state: ConflictState
   let write: LoggedWrite
   let cause: Cause
-  /// The heads of the order that has decided the conflict. Only a write that has seen them all can know of the conflict.
-  let heads: [Checkout]
   package let definition: Definition
 
   fileprivate init(_ mark: ConflictMark, _ cache: StepCache) throws {
@@ -26,7 +24,6 @@ package struct Conflict {
     (self.mark, write, definition) = (mark, lost.writes[mark.loser.number], try cache.order.view.definition())
     guard let winning = mark.winner else {
       cause = .refused(try lost.outcome(of: mark.loser.number))
-      heads = lost.step.after.heads
       state = try mark.state(in: cache.order.view, ConflictCallers(of: mark, cache))
       return
     }
@@ -38,8 +35,24 @@ package struct Conflict {
       })
     else { throw LogError.notStored }
     cause = .replaced(record, loser: loser, winner: winner)
-    heads = won.step.after.heads
     state = try mark.state(in: cache.order.view, ConflictCallers(of: mark, cache))
+  }
+
+  /// The changes of a refused write, or a change that names the record of a replaced write.
+  var changes: [Change] {
+    guard case .replaced(let record, _, _) = cause else { return write.changes ?? [] }
+    return [Change(.delete, record.collection, record.key)]
+  }
+
+  var isIgnored: Bool { if case .refused(let outcome) = cause { outcome.kind == .ignored } else { false } }
+
+  var name: ConflictName {
+    get throws {
+      let change = changes.count == 1 ? changes.first : nil
+      return ConflictName(
+        id: mark.id, record: try change.map { ($0.collection.name, try $0.collection.keyJSON($0.value)) },
+        operation: definition.shown(write.message)?.name ?? "write")
+    }
   }
 
   /// The request that dismisses the conflict.
@@ -68,17 +81,12 @@ package struct Conflict {
     var object = JSONObject([("kind", .string(mark.kind.rawValue)), ("position", .string("\(mark.position)"))])
     object["id"] = .string("\(mark.id)")
     object["state"] = .string(state.rawValue)
+    for (member, value) in try self.name.members { object[member] = value }
     switch cause {
     case .refused(let outcome):
-      if let changes = write.changes, changes.count == 1, case let collection = changes[0].collection {
-        (object["collection"], object["key"]) = (.string(collection.name), try collection.keyJSON(changes[0].value))
-      }
       outcome.add(to: &object)
       object["lost"] = try side(write)
-    case .replaced(let record, let loser, let winner):
-      (object["collection"], object["key"]) = (
-        .string(record.collection.name), try record.collection.keyJSON(record.key)
-      )
+    case .replaced(_, let loser, let winner):
       (object["lost"], object["winner"]) = (try side(write, loser), try side(winner.write, winner))
     }
     if state == .open { object["dismissal"] = dismissal }

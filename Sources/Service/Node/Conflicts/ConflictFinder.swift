@@ -166,7 +166,6 @@ package final class ConflictFinder {
     // All records go back together, so that each earlier step is decoded once.
     var waiting: [UInt64: [(record: Int, link: WriteWindow.Link, overwrites: [Overwrite])]] = [:]
     var (places, marks) = (Heap<UInt64>(), [ConflictMark]())
-    var lostToPuts: [Int] = []
     // A retry or a repair may be stored at two nodes. A winner that had seen the later copy had seen the effect of the first one,
     // unless the copy was refused at its node.
     var seenCopies: [LoggedWrite.Original: Set<ConflictMark.Write>] = [:]
@@ -211,34 +210,12 @@ package final class ConflictFinder {
             guard item.overwrites[index].replaces(effect, wasSeen: wasSeen) else { continue }
             marks.append(
               ConflictMark(replaced: effect.number, of: earlier, by: overwrite, of: writes, record: item.record))
-            if overwrite.winner.isWhole, !overwrite.winner.after.isNull { lostToPuts.append(marks.count - 1) }
           }
         }
         try search(item.record, at: window.link(before: item.link)) { item.overwrites }
       }
     }
-    for (record, indexes) in Dictionary(grouping: lostToPuts, by: { marks[$0].record })
-    where try wasAbsent(writes.records[record].target, for: clock, window, from: start) {
-      for index in indexes { marks[index].verdict = .secondCreation }
-    }
     return marks.sorted { $0.rank < $1.rank }
-  }
-
-  /// Whether a record did not exist for the writer who had seen the entries of a clock.
-  private func wasAbsent(
-    _ target: [UInt8], for clock: VectorClock, _ window: WriteWindow, from start: UInt64
-  ) throws -> Bool {
-    var isAbsent = false
-    var next = window.last(writing: target)
-    while let link = next, link.place >= start {
-      let earlier = try cache.writes(after: link.place)
-      for effect in try (earlier.recordNumbers[target].map(earlier.effects) ?? []).reversed() {
-        if clock.includes(effect.write.node) { return effect.after.isNull }
-        isAbsent = effect.before.isNull
-      }
-      next = window.link(before: link)
-    }
-    return isAbsent
   }
 
   /// The last part of the order, if ``next()`` has ended before it.

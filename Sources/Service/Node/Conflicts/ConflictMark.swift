@@ -31,11 +31,6 @@ package struct ConflictMark: Hashable, Sendable {
     case refusedAtItsNode
     /// The state that the write's own node had seen cannot be computed.
     case unknownAtItsNode
-    /// The refused write sets fields without a condition, and writes that it had not seen have changed those fields.
-    /// Or the refused write patches a record that such a write has created.
-    case overwritesUnseenWork
-    /// The lost write and the winner are about two different records that got the same key.
-    case secondCreation
   }
 
   package let id: ConflictID
@@ -44,9 +39,8 @@ package struct ConflictMark: Hashable, Sendable {
   let winner: Write?
   /// The number of the replaced record in the winner's step.
   let record: Int
-  var verdict: Verdict
-  /// The parts of the record that writes between the lost write and the winner had already overwritten, or had
-  /// computed anew by a program.
+  let verdict: Verdict
+  /// The parts of the record that writes between the lost write and the winner had already overwritten.
   let superseded: [FieldPath]
 
   /// The mark of a refused or ignored write.
@@ -118,8 +112,8 @@ extension ConflictMark: CompactCodable {
     id = try reader.value()
     position = try ConflictPosition(viewLength: reader.uint(), entryCount: reader.uint())
     record = Int(clamping: try reader.uint())
-    guard let verdict = Verdict(rawValue: try reader.uint()) else { throw .invalid("Invalid verdict on a conflict") }
-    self.verdict = verdict
+    // Release 0.6.0 has stored further numbers, for lost writes that got no repair.
+    verdict = Verdict(rawValue: try reader.uint()) ?? .lost
     let hasWinner = try reader.uint() == 1
     loser = try Write(place: reader.uint(), number: Int(clamping: reader.uint()))
     winner = try hasWinner ? Write(place: reader.uint(), number: Int(clamping: reader.uint())) : nil

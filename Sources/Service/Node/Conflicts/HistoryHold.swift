@@ -46,18 +46,7 @@ package struct HoldSearch {
   }
 
   private func firstKept(for marks: [ConflictMark]) throws -> UInt64 {
-    // A later entry of a log has seen all that an earlier one has.
-    var firsts: [Fixed32: (entry: Checkout, before: OrderState)] = [:]
-    for place in Set(marks.flatMap { [$0.loser.place, $0.place] }).sorted() {
-      guard case let step?? = try ifStored({ try order.step(after: order.state(atMost: place)) }) else { continue }
-      for entry in step.ignored + step.applied where firsts[entry.key] == nil {
-        firsts[entry.key] = (entry, step.before)
-      }
-    }
-    let lengths = try firsts.values.map { entry, before in
-      try ifStored { try lastState(seenBy: clock(of: entry, after: before), upTo: before) }.map(Self.firstKept) ?? 0
-    }
-    return lengths.min() ?? 0
+    try ifStored { try order.state(atMost: order.lastPlace(seenByWritersOf: marks)) }.map(Self.firstKept) ?? 0
   }
 
   /// - Parameter isUp: whether a member is known to follow the others. Its next write will then have seen all signed writes.
@@ -100,9 +89,10 @@ package struct HoldSearch {
       seen = try order.state(after: order.state(atMost: place))?.lengths ?? [:]
     } else {
       let isOrdered = end.lengths.includes(entry)
-      seen = try clock(of: entry, after: isOrdered ? order.state(atMost: order.place(before: entry, within: end)) : end)
+      seen = try order.clock(
+        of: entry, after: isOrdered ? order.state(atMost: order.place(before: entry, within: end)) : end)
     }
-    let start = try lastState(seenBy: seen, upTo: end)
+    let start = try order.state(atMost: order.lastPlace(seenBy: seen, upTo: end))
     var state = start
     while state.place < end.place, let step = try order.step(after: state) {
       if step.hasValues, !step.applied.allSatisfy(seen.includes), try !cache.writes(of: step).records.isEmpty {
@@ -111,15 +101,6 @@ package struct HoldSearch {
       state = step.after
     }
     return nil
-  }
-
-  private func clock(of entry: Checkout, after state: OrderState) throws -> VectorClock {
-    var seen = SeenEntries(order, from: state)
-    return try seen.clock(of: entry, after: state)
-  }
-
-  private func lastState(seenBy clock: VectorClock, upTo end: OrderState) throws -> OrderState {
-    try order.state(atMost: order.lastPlace(before: end.place + 1) { $0?.heads.allSatisfy(clock.includes) != false })
   }
 
   /// Votes leave the view as it is, so only a shorter view lies before all states of the same length.

@@ -79,6 +79,12 @@ package struct Compaction {
   /// The keys of the replies in the kept state that hold an overwritten or deleted record.
   package func outdatedReplies() throws -> [[UInt8]] { try Replies(node.records.signed(cut.state)).outdatedKeys() }
 
+  /// The keys of the refusals that are older than the kept history, and than the ids that idempotent writes can count on.
+  package func expiredRefusals(after age: UInt64 = IdempotencyTable.standardGenerationLength) throws -> [[UInt8]] {
+    let length = try node.base.view(RegistryView.name).signedLength
+    return try node.records.signed(length).refusalKeys(before: min(cut.start, length - min(length, age)))
+  }
+
   /// The first byte of the keys of records.
   private static func recordIDs(_ node: RegistryNode) throws -> Set<UInt8> {
     Set(try node.definition().collections.map { UInt8(truncatingIfNeeded: $0.id) })

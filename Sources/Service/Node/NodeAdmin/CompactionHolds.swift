@@ -24,7 +24,7 @@ struct CompactionHolds {
   init(_ node: RegistryNode, directory: String) { (self.node, self.directory) = (node, directory) }
 
   /// The conflicts that no member can end hold nothing back, since they would do so for ever.
-  var canEndConflicts: Bool { get throws { try node.look { try FeatureGate(node).doubtAboutAll() == nil } } }
+  var canEndConflicts: Bool { get throws { try node.look { try FeatureGate(node).doubtAboutResolve() == nil } } }
 
   /// The holds on states before a length of the view.
   ///
@@ -36,7 +36,12 @@ struct CompactionHolds {
       // A member still counts as up for some seconds after it was cut off.
       let elapsed = ContinuousClock.now - start
       let heard = nodes.filter { $0.server != nil && $0.silence.map { .milliseconds($0) < elapsed } == true }.map(\.key)
-      func isUp(_ member: Fixed32) -> Bool { member == node.localKey || heard.contains(member) }
+      // An indexer's first act is a vote, so one without a log entry is still downloading, or has never started.
+      let joining = try node.look {
+        try node.members().filter { node.base.info.pendingIndexers.contains($0.key) && $0.member.length == 0 }.map(
+          \.key)
+      }
+      func isUp(_ member: Fixed32) -> Bool { member == node.localKey || (heard + joining).contains(member) }
       let search = HoldSearch(try StoredSignedOrder(node.store, node.look { try StoredSignedOrder.Extent(node.base) }))
       let found = try search.holdsOfConflicts(&index, isUp: isUp) + search.holdsOfMembers(isUp: isUp)
       let holds = found.filter { $0.viewLength < length }

@@ -119,6 +119,10 @@ package struct CompactionRun {
       hasRoom = try applyBacklog(renewing: &plan)
     }
     var obstacle: CompactionReport.Obstacle? = node.store.tendReserve() || !hasRoom ? .lackOfRoom : nil
+    // The next compaction frees the blocks of these notes. An obstacle only postpones that.
+    if obstacle == nil, case let refusals = try node.look({ try plan.expiredRefusals() }), !refusals.isEmpty {
+      _ = try append(DatabaseOperation.forgetRefusals, refusals)
+    }
     var replies = try erases ? node.look(plan.outdatedReplies) : []
     if obstacle == nil, erasesReplies, !replies.isEmpty {
       obstacle = try append(DatabaseOperation.eraseReplies, replies)

@@ -31,13 +31,10 @@ package enum FreshRead {
     let silent = (live.nodes ?? []).count { $0.presence == .silent && indexers.contains($0.key) }
     guard indexers.count - silent > indexers.count / 2 else { return .noMajority }
     do {
-      let socket = try StoreSocket(.tools, of: store, directory: directory)
-      let server = PeerAddress(publicKey: try RegistryNode.serverKey(in: store), address: .unix(path: socket.path))
-      let connections = try ConnectionPool(as: socket.keyPair, timeoutMilliseconds: isForced ? 2_000 : 5_000)
-      defer { connections.close() }
+      let client = try NodeClient(of: store, directory: directory, timeoutMilliseconds: isForced ? 2_000 : 5_000)
+      defer { client.connections.close() }
       // Only for this method does a fresh read also cover changes of the members, which leave no trace in the view.
-      _ = try NodeClient([server], over: connections, socket: socket, persists: false)
-        .call(CallOptions(.fresh).method(NodeMethod.nodeStatus.rawValue))
+      _ = try client.call(CallOptions(.fresh).method(NodeMethod.nodeStatus.rawValue))
       return nil
     } catch let refusal as NodeClient.Refusal {
       return [.unknownMethod, .memberInDoubt].contains(refusal.code) ? .unsupported : .noMajority
@@ -46,5 +43,15 @@ package enum FreshRead {
     } catch {
       return .nodeSilent
     }
+  }
+}
+
+extension NodeClient {
+  /// A client of a store's running node, with a connection of its own.
+  convenience init(of store: Corestore, directory: String, timeoutMilliseconds: UInt64) throws {
+    let socket = try StoreSocket(.tools, of: store, directory: directory)
+    let server = PeerAddress(publicKey: try RegistryNode.serverKey(in: store), address: .unix(path: socket.path))
+    let connections = try ConnectionPool(as: socket.keyPair, timeoutMilliseconds: timeoutMilliseconds)
+    self.init([server], over: connections, socket: socket, persists: false)
   }
 }

@@ -39,7 +39,7 @@ package struct ApplicationPages: Sendable {
     guard access.applicationOrigin(of: request) != nil else { return }
     switch resource {
     case .schema, .openAPI, .list, .record, .history, .call, .outcome, .changes: return
-    case .page, .drive, .status, .conflicts, .peers, .health, .ready, .metrics, .graph:
+    case .page, .drive, .status, .conflicts, .repair, .peers, .health, .ready, .metrics, .graph:
       throw Refusal(
         .forbidden, "FOREIGN_ORIGIN",
         "this route is not available to web pages from other origins: --http-app-origin "

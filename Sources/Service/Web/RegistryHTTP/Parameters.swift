@@ -37,7 +37,10 @@ struct Parameters {
   /// The value of a parameter; nil when it is missing or empty.
   subscript(name: String) -> String? { values[ExactText(name)].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// The same for a parameter that is known. Otherwise the name is that of a field.
+  /// Whether a parameter is given, even without a value.
+  func has(_ name: String) -> Bool { values[ExactText(name)] != nil }
+
+  /// The value of a parameter that is known. Otherwise the name is that of a field.
   func option(_ name: String) -> String? { known.contains(name) ? self[name] : nil }
 
   func number(_ name: String) throws(Refusal) -> UInt64? {

@@ -17,6 +17,7 @@ enum Resource {
   case changes
   case status
   case conflicts
+  case repair
   case peers
   case health
   case ready
@@ -46,6 +47,8 @@ enum Resource {
       self = .outcome(writer: path.rest[0], length: path.rest[1])
     } else if path.first == "status", path.rest == ["conflicts"] {
       self = .conflicts
+    } else if path.first == "status", path.rest == ["conflicts", "repair"] {
+      self = .repair
     } else if path.rest.isEmpty, let found = Self.plain.first(where: { $0.key == path.first }) {
       self = found.value
     } else {
@@ -89,7 +92,10 @@ enum Resource {
       let record = ([list] + collection.key.map { $0.path.uppercased() }).joined(separator: "/")
       return [list, record, record + "/history"]
     }
-    let own = plain.map { "/" + $0.key } + ["/status/conflicts", "/outcome/WRITER/LENGTH", "/calls/METHOD"]
+    let own =
+      plain.map { "/" + $0.key } + [
+        "/status/conflicts", "/status/conflicts/repair", "/outcome/WRITER/LENGTH", "/calls/METHOD",
+      ]
     return (definition?.isRegistry == true ? EntryPaths.paths : []) + ofCollections + own
   }
 
@@ -98,7 +104,7 @@ enum Resource {
     switch self {
     case .record: ["GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS"]
     case .list(let form) where form.collection.fillsKey: ["GET", "HEAD", "POST", "OPTIONS"]
-    case .call: ["POST", "OPTIONS"]
+    case .call, .repair: ["POST", "OPTIONS"]
     default: ["GET", "HEAD", "OPTIONS"]
     }
   }
@@ -129,6 +135,7 @@ enum Resource {
     case .drive: ["limit", "after", Self.consistency]
     case .changes: ChangeFeed.parameters
     case .conflicts: ConflictList.parameters
+    case .repair: ConflictRepair.parameters
     default: nil
     }
   }

@@ -187,6 +187,7 @@ public struct Router: Sendable {
       return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
     case .status: return status(for: (try? access.caller(of: request, needing: .read))?.grant.name)
     case .conflicts: return try ConflictList(query).step(conflicts() ?? ConflictIndex())
+    case .repair: return try ConflictRepair(query, request).step(conflicts() ?? ConflictIndex())
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
     case .ready: return readiness(request, target)

@@ -5,6 +5,7 @@ import ByteCoding
 import Conflicts
 import Corestore
 import GraphDrawing
+import NodeAdmin
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -16,23 +17,25 @@ struct ConflictInput {
   let names: NodeNames
   /// The folder of the node's store; nil for a replayed order.
   private var directory: String?
-  /// The indexers of the store's base; empty for a replayed order.
-  private var indexers: [Fixed32] = []
   /// Why the order ends before its last signed entry.
   private var doubt: String?
   /// The writes that were ignored in a replayed order.
   private var skipped: [Checkout] = []
 
-  init(_ sources: LogSources, hex: Bool, isBrief: Bool) throws {
+  /// - Parameter isFresh: whether the store of a running node must have all that a majority has signed.
+  init(_ sources: LogSources, hex: Bool, isBrief: Bool, isFresh: Bool) throws {
     let noDatabase = ToolError(.usage, "conflicts can be listed only for the logs of a registry or another database")
     if let (store, isKept) = try sources.openBase(), isKept,
       case let base = try store.read({ try sources.base.open(store) }), OplogEncryption(base) == nil
     {
       guard let extent = try unlessAbsent({ try StoredSignedOrder.Extent(base) }) else { throw noDatabase }
-      order = try StoredSignedOrder(store, extent)
+      let path = try sources.location.resolve().path
+      order =
+        try isFresh && NodeLock.holder(directory: path) != nil
+        ? RepairNode(directory: path, timeoutMilliseconds: UInt64(Settings.timeoutMilliseconds(nil))).freshOrder()
+        : StoredSignedOrder(store, extent)
       names = try WriterNames(store).shown(base.writers(), hex: hex, isBrief: isBrief)
-      directory = try sources.location.resolve().path
-      indexers = base.info.indexers.map(\.key)
+      directory = path
       return
     }
     var input = try GraphInput.parse([])
@@ -63,18 +66,6 @@ struct ConflictInput {
 
   /// See ``ConflictIndex/untrackedLength``.
   var untrackedLength: UInt64 { directory.map { ConflictIndex.read(in: $0).untrackedLength } ?? 0 }
-
-  /// Warns if the store's node runs, and is cut off. Its requests then know nothing of the work that the others have done since.
-  func warnIfCutOff() {
-    guard let directory, let nodes = LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status?.nodes
-    else { return }
-    let silentCount = nodes.count { $0.presence == .silent && indexers.contains($0.key) }
-    guard silentCount > 0, 2 * silentCount >= indexers.count else { return }
-    Messages.warning(
-      "sending the printed requests may overwrite newer writes that this node has not "
-        + "seen, because it is cut off from the majority of the indexers")
-    Messages.hint("wait until this node reaches a majority again, then print the requests anew and send them")
-  }
 
   /// Says what a list lacks that has come to a state.
   func warn(of gaps: ConflictGaps, since: ConflictPosition?, after state: OrderState) throws {

@@ -44,33 +44,28 @@ struct ConflictsCommand: ParsableCommand {
 
   func validate() throws {
     if requests, dismissals { throw ValidationError("only one of --requests and --dismissals can be given") }
-    if let id = ids.first(where: { $0.count < ConflictChoice.minimumLength }) {
-      throw ValidationError(
-        "the id '\(id)' is too short: --id needs at least \(ConflictChoice.minimumLength) characters")
-    }
   }
 
   func run() throws {
     let output = Output.standard()
-    let input = try ConflictInput(sources, hex: options.hex, isBrief: output.isBrief && !options.json)
+    var choice = try ConflictChoice(ids: ids)
+    let input = try ConflictInput(
+      sources, hex: options.hex, isBrief: output.isBrief && !options.json, isFresh: requests)
     let selection = ConflictSelection(kind: kind, since: since, isOpen: isOpen || requests || dismissals)
     let finder = try ConflictFinder(input.order, since: since)
     var (gaps, counts) = (ConflictGaps(since: since), ConflictCounts())
-    var choice = ConflictChoice(ids)
-    var open: [ConflictMark] = []
-    var known: [ConflictMark] = []
+    var open: [Conflict] = []
     while let finding = try finder.next() {
       gaps.add(finding.gap)
-      if requests { known += finding.marks }
       for mark in finding.marks.filter(selection.includes) {
         guard let conflict = try finder.conflict(at: mark) else {
           gaps.add(0...mark.position.viewLength)
           continue
         }
         guard conflict.state == .open || !selection.isOpen else { continue }
-        guard try choice.takes(mark) else { continue }
+        guard try choice.takes(conflict) else { continue }
         if requests {
-          open.append(mark)
+          open.append(conflict)
         } else {
           counts.add(conflict)
           try write(conflict, input, to: output)
@@ -79,10 +74,8 @@ struct ConflictsCommand: ParsableCommand {
     }
     gaps.add(finder.remainingGap)
     if requests {
-      var repairs = try RepairRequests(for: open, among: known, finder, untrackedLength: input.untrackedLength)
-      try RepairReport.write(&repairs, to: output)
-      if !open.isEmpty { input.warnIfCutOff() }
-      for position in repairs.missing { gaps.add(0...position.viewLength) }
+      let scope = RepairPlan.Scope(areNamed: choice.namesConflicts, untrackedLength: input.untrackedLength)
+      try RepairReport.write(RepairPlan(repairing: open, scope, finder), to: output)
     } else if !dismissals, !options.json, counts != ConflictCounts() {
       try output.line(kind.map { "\(counts.refused + counts.replaced) \($0)" } ?? counts.text)
       try output.line("\(counts.open) open")

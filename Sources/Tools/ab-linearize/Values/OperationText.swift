@@ -126,7 +126,7 @@ struct OperationText {
     case .replaceIndexers:
       purpose = ([name] + (request["indexers"]?.array ?? []).compactMap { writer($0).string }).joined(separator: " ")
       return
-    case .rewrite, .eraseReplies:
+    case .rewrite, .eraseReplies, .forgetRefusals:
       purpose = name + " " + counted(request["keys"]?.array?.count ?? 0, "key")
       return
     case .setSchema, .extend, .drop, .reindex:

@@ -22,6 +22,8 @@ extension HealthSummary {
     case .absentMember: return "\(who) \(isPlural ? "have" : "has") never run"
     case .node: return isRunning ? "the node does not answer" : "no node is running on this store"
     case .quorum: return "too few indexers are voting"
+    case .download: return "a download stands still"
+    case .parted: return "the cluster has parted in two"
     case .stalled: return "signing has stalled"
     case .bootstrap: return "no peer has sent the database yet"
     case .joining: return "this node is not a voting member"

@@ -16,7 +16,7 @@ package final class MixedWorld {
   package init(seed: UInt64) {
     generator = SeededGenerator(seed: seed)
     world = World(WorldSettings(seed: seed, minutes: 0, faults: [], syncsEachCommit: true))
-    world.foreigner = 1 + Int(seed % 2)
+    (world.foreigner, world.isTimed) = (1 + Int(seed % 2), true)
   }
 
   /// - Returns: one line about the run.

@@ -77,7 +77,7 @@ package final class SteadyWorld {
   }
 
   private func found() throws {
-    world.definition = try Tally.definition()
+    (world.definition, world.isTimed) = (try Tally.definition(), true)
     world.nonParticipant = plan.nonParticipant?.index
     try world.found()
     for _ in 0..<plan.plainCount {

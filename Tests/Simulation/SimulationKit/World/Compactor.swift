@@ -90,7 +90,6 @@ final class Compactor {
   private func compact(_ node: SimulatedNode) {
     let changeCount = random(0..<2) == 0 ? 0 : random(0..<10)
     node.post("is asked to compact and to drop hashes") { [self] process in
-      guard !world.members.isOnAbandonedSide(process) else { return }
       do {
         try compact(process, keeping: changeCount)
       } catch  where Self.isTemporary(error) {
@@ -107,7 +106,8 @@ final class Compactor {
   /// The steps of the command, without the operations that rewrite old blocks.
   private func compact(_ process: NodeProcess, keeping changeCount: UInt64) throws {
     let name = process.owner.name
-    if var plan = try Compaction(process.node, keeping: changeCount) {
+    if var plan = try process.compaction(keeping: changeCount, isForced: world.members.mayForceCompaction(at: process))
+    {
       try plan.review()
       try plan.announce()
       world.faults.count("compact")

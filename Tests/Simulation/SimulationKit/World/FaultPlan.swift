@@ -293,9 +293,10 @@ final class FaultPlan {
     guard let node = world.trusted.randomElement(using: &generator) else { return false }
     let changeCount = random(0..<20)
     node.post("is asked to compact") { [self] process in
-      guard !world.members.isOnAbandonedSide(process) else { return }
+      let isForced = world.members.mayForceCompaction(at: process)
       // As for the command, it may fail because the disk is full or blocks are missing.
-      guard let plan = try? Compaction(process.node, keeping: changeCount), (try? plan.announce()) != nil else {
+      guard let plan = try? process.compaction(keeping: changeCount, isForced: isForced), (try? plan.announce()) != nil
+      else {
         return
       }
       count("compact")

@@ -31,12 +31,12 @@ final class Operator {
   /// Whether all requests have taken effect.
   var isIdle: Bool { wishes.isEmpty && lostQuorum == nil }
 
-  /// Whether a node still follows indexers that were only taken for lost, and may sign a history of their own. Its compaction
-  /// would delete writes that the other side has yet to order (docs/reference/recovery.md), so the operator runs none there.
-  func isOnAbandonedSide(_ process: NodeProcess) -> Bool {
-    guard let lost = lostQuorum?.lost else { return false }
+  /// False at a node that follows indexers that were only taken for lost. With `--force`, the two sides could never join again
+  /// (docs/reference/recovery.md).
+  func mayForceCompaction(at process: NodeProcess) -> Bool {
+    guard let lost = lostQuorum?.lost else { return true }
     let running = world.trusted.filter { !$0.isLost }.compactMap(\.localKey).filter(lost.contains)
-    return process.node.base.info.indexers.contains { running.contains($0.key) }
+    return !process.node.base.info.indexers.contains { running.contains($0.key) }
   }
 
   func add(_ key: Fixed32) throws { try wish(key, isMember: true) }

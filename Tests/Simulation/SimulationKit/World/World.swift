@@ -27,14 +27,14 @@ public final class World {
   private var trace = Trace()
   /// The key of the registry; nil until the first node has created it.
   private(set) var baseKey: Fixed32?
-  /// The database of a ``SteadyWorld``; nil for the registry.
+  /// The database of a ``SteadyWorld`` or a ``RepairWorld``; nil for the registry.
   var definition: Definition?
   /// The index of a node that takes no turns.
   var nonParticipant: Int?
   /// The index of a node that has only the reference's rules: see ``MixedWorld``.
   var foreigner: Int?
   /// Whether the world checks how soon writes are signed, so that its nodes need the settings of real ones.
-  var isTimed: Bool { definition != nil || foreigner != nil }
+  var isTimed = false
   /// False takes a guard out, to show that worlds notice: votes then cross those of that node.
   package var reservesVotes = true
   /// False takes a guard out, to show that worlds notice: a machine that is rolled back then seems not to have rebooted.

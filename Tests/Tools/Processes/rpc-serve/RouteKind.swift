@@ -18,7 +18,7 @@ enum RouteKind: CaseIterable {
     delete
   // The node's own routes.
   case page, ready, schema, list, record, history, drive, changes, status, conflicts, peers, health, metrics, graph
-  case call, outcome, openAPI
+  case call, outcome, openAPI, repair
 
   /// Requests in the form `METHOD TARGET [BODY]`. `NAME` stands for a model, `HASH` for the SHA-256 of a file, and
   /// `DRIVE` for the key of a drive. The caller may write `nlp/own`.
@@ -97,6 +97,7 @@ enum RouteKind: CaseIterable {
     case .changes: ["GET /changes?versions"]
     case .status: ["GET /status"]
     case .conflicts: ["GET /status/conflicts", "GET /conflicts"]
+    case .repair: ["POST /status/conflicts/repair"]
     case .peers: ["GET /peers"]
     case .health: ["GET /health"]
     case .metrics: ["GET /metrics"]
@@ -190,6 +191,7 @@ enum RouteKind: CaseIterable {
       case .changes: .changes
       case .status: .status
       case .conflicts: .conflicts
+      case .repair: .repair
       case .peers: .peers
       case .health: .health
       case .ready: .ready

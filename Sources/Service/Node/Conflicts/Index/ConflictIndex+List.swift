@@ -42,42 +42,56 @@ extension ConflictIndex {
     return index.answer([("conflicts", .array(items))], hasMore: hasMore, gaps)
   }
 
-  /// The first requests that repair the open conflicts, and the conflicts before them that get no request.
-  package func requests(in order: StoredSignedOrder, _ selection: ConflictSelection, limit: Int) throws -> JSON {
-    var (index, finder, gaps) = try caughtUp(with: order, since: selection.since)
-    var repairs = try RepairRequests(
-      for: index.open.values.filter(selection.includes),
-      among: Array(index.open.values) + index.marks.values.flatMap(\.self), finder,
-      untrackedLength: index.untrackedLength)
-    var (requests, left, spared) = ([JSON](), [JSON](), [JSON]())
-    var size = 0
-    while requests.count < limit, size < Self.maximumListSize, let (conflict, advice) = try repairs.next() {
-      let id = JSON.string("\(conflict.mark.id)")
-      switch advice {
-      case .request(let request, let fields):
-        requests.append(request)
-        size += request.utf8().count
-        if !fields.isEmpty { spared.append(["id": id, "fields": .array(fields.map { .string($0) })]) }
-      case .left(let reason):
-        left.append(["id": id, "code": .string(reason.rawValue), "reason": .string(reason.text)])
-        size += left[left.count - 1].utf8().count
+  /// The first requests that repair the open conflicts, and the first conflicts that get no request.
+  package func requests(
+    in order: StoredSignedOrder, _ selection: ConflictSelection, _ choice: ConflictChoice, limit: Int
+  ) throws -> JSON {
+    let (index, finder, gaps) = try caughtUp(with: order, since: selection.since)
+    let scope = RepairPlan.Scope(areNamed: choice.namesConflicts, untrackedLength: index.untrackedLength)
+    let plan = try RepairPlan(repairing: index.openConflicts(selection, choice, finder), scope, finder)
+    func first(of items: [JSON]) -> [JSON] {
+      var size = 0
+      return items.prefix(limit).prefix { item in exchange(&size, with: size + item.utf8().count) < Self.maximumListSize
       }
     }
-    for position in repairs.missing { gaps.add(0...position.viewLength) }
-    let lists: [(String, JSON)] = [("requests", .array(requests)), ("left", .array(left)), ("spared", .array(spared))]
-    return index.answer(lists, hasMore: !repairs.isAtEnd, gaps)
+    let (requests, left) = (first(of: plan.requests.map(\.request)), first(of: plan.leftJSON))
+    let hasMore = requests.count < plan.requests.count || left.count < plan.left.count
+    return index.answer([("requests", .array(requests)), ("left", .array(left))], hasMore: hasMore, gaps)
   }
 
-  /// A copy of the index that has examined the newest steps, as far as one request may.
+  /// The plan of `registry-admin repair`, and of its HTTP route.
+  package func plan(in order: StoredSignedOrder, _ choice: ConflictChoice, dismisses: Bool) throws -> RepairPlan {
+    let (index, finder, _) = try caughtUp(with: order, since: nil, readLimit: .max)
+    let conflicts = try index.openConflicts(ConflictSelection(), choice, finder)
+    guard !dismisses else { return try RepairPlan(dismissing: conflicts) }
+    let scope = RepairPlan.Scope(
+      areNamed: choice.namesConflicts, earlier: Set(index.open.keys).subtracting(index.alarming),
+      untrackedLength: index.untrackedLength)
+    return try RepairPlan(repairing: conflicts, scope, finder)
+  }
+
+  private func openConflicts(
+    _ selection: ConflictSelection, _ choice: ConflictChoice, _ finder: ConflictFinder
+  ) throws -> [Conflict] {
+    var choice = choice
+    try choice.requireCollections(in: finder.cache.order.view.definition())
+    let marks = open.values.filter(selection.includes).sorted { $0.rank < $1.rank }
+    let chosen = try marks.compactMap(finder.conflict).filter { try $0.state == .open && choice.takes($0) }
+    try choice.requireAllFound(isOpen: true)
+    return chosen
+  }
+
+  /// A copy of the index that has examined the newest steps, as far as a number of reads goes.
   private func caughtUp(
-    with order: StoredSignedOrder, since: ConflictPosition?
+    with order: StoredSignedOrder, since: ConflictPosition?, readLimit: Int = catchUpReadCount
   ) throws -> (ConflictIndex, ConflictFinder, ConflictGaps) {
     var index = fits(order) ? self : Self()
+    index.releases = releases
     var readCount = 0
     let finder = try index.finder(in: order)
     order.beforeRead = {
       readCount += 1
-      if readCount > Self.catchUpReadCount { throw TooFarBehind() }
+      if readCount > readLimit { throw TooFarBehind() }
     }
     do { _ = try index.advance(finder, in: order, limit: .max) } catch is TooFarBehind {}
     order.beforeRead = {}

@@ -27,7 +27,7 @@ package struct ConflictIndex: Sendable {
   private(set) var marks: [ConflictKind: [ConflictMark]] = [:]
   private(set) var open: [ConflictID: ConflictMark] = [:]
   /// The open conflicts that fail the node's health check.
-  private var alarming: Set<ConflictID> = []
+  private(set) var alarming: Set<ConflictID> = []
   private(set) var awaited = AwaitedConflicts()
   /// It is not in the file.
   package var releases = MemberReleases()

@@ -13,7 +13,7 @@ package struct MemberReleases: Sendable {
   package init() {}
 
   package init(_ node: RegistryNode) throws {
-    let areConfirmed = try FeatureGate(node).doubtAboutAll() == nil
+    let areConfirmed = try FeatureGate(node).doubtAboutResolve() == nil
     for (key, member) in try node.members() where !member.isRemoved && key != node.localKey {
       let card = try node.card(of: key)
       if card == nil, areConfirmed { foreign.insert(key) }

@@ -73,3 +73,31 @@ struct SeenEntries {
     return clock
   }
 }
+
+extension SignedOrder {
+  func clock(of entry: Checkout, after state: OrderState) throws -> VectorClock {
+    var seen = SeenEntries(self, from: state)
+    return try seen.clock(of: entry, after: state)
+  }
+
+  /// The place of the last state that a clock includes, or else the last one that is not stored.
+  func lastPlace(seenBy clock: VectorClock, upTo end: OrderState) throws -> UInt64 {
+    try lastPlace(before: end.place + 1) { $0?.heads.allSatisfy(clock.includes) != false }
+  }
+
+  /// The same for all writes of some conflicts.
+  func lastPlace(seenByWritersOf marks: [ConflictMark]) throws -> UInt64 {
+    // A later entry of a log has seen all that an earlier one has.
+    var firsts: [Fixed32: (entry: Checkout, before: OrderState)] = [:]
+    for place in Set(marks.flatMap { [$0.loser.place, $0.place] }).sorted() {
+      guard case let step?? = try ifStored({ try step(after: state(atMost: place)) }) else { continue }
+      for entry in step.ignored + step.applied where firsts[entry.key] == nil {
+        firsts[entry.key] = (entry, step.before)
+      }
+    }
+    let places = try firsts.values.map { entry, before in
+      try ifStored { try lastPlace(seenBy: clock(of: entry, after: before), upTo: before) } ?? 0
+    }
+    return places.min() ?? 0
+  }
+}

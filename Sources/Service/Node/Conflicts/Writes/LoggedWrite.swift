@@ -113,7 +113,9 @@ package struct LoggedWrite {
       return WriteOutcome(kind: .applied)
     }
     if let doubt { return WriteOutcome(kind: .unknown, reason: doubt) }
-    guard var refusal = try view.refusal(of: Ticket(node)) else { return WriteOutcome(kind: .applied) }
+    guard var refusal = try view.refusal(of: Ticket(node), appliedAt: blocks.upperBound) else {
+      return WriteOutcome(kind: .applied)
+    }
     if let id {
       var table = IdempotencyTable(try view.signed(blocks.upperBound))
       guard case .refused(let own) = try table.outcome(of: id) else { return WriteOutcome(kind: .applied) }

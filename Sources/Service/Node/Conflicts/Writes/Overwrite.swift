@@ -7,15 +7,11 @@ struct Overwrite {
   private let paths: [FieldPath]
   /// What later writes had replaced before the winner came.
   private var replaced: Set<FieldPath> = []
-  /// What later lost calls of programs had changed. Their results contain the effects of the writes before them.
-  private var computed: Set<FieldPath> = []
 
   init(by winner: RecordEffect) { (self.winner, paths) = (winner, winner.overwritten) }
 
-  /// What the repairs of later writes bring back, in an order that is equal at all nodes.
-  var supersededPaths: [FieldPath] {
-    replaced.union(computed).sorted { $0.map(\.text).lexicographicallyPrecedes($1.map(\.text)) }
-  }
+  /// In an order that is equal at all nodes.
+  var supersededPaths: [FieldPath] { replaced.sorted { $0.map(\.text).lexicographicallyPrecedes($1.map(\.text)) } }
 
   var isExplained: Bool { paths.allSatisfy(replaced.covers) }
 
@@ -31,7 +27,6 @@ struct Overwrite {
     // Against a patch, a put stands only for the fields that it has changed.
     let own = earlier.isWhole && winner.isWhole ? [[]] : earlier.changed
     defer { replaced.formUnion(RecordEffect.overlap(own, earlier.assigned)) }
-    if earlier.write.isProgram { computed.formUnion(earlier.changed) }
     return !earlier.write.isUpkeep && !RecordEffect.overlap(own, paths).allSatisfy(replaced.covers)
   }
 }

@@ -18,10 +18,13 @@ struct RecordEffect {
   let changed: [FieldPath]
   /// What the write sets, whatever it finds there.
   let assigned: [FieldPath]
+  /// The fields to which the write adds.
+  let summed: [FieldPath]
 
   init(_ number: Int, _ write: LoggedWrite, _ change: Change?, before: JSON, after: JSON) {
     (self.number, self.write, self.change, self.before, self.after) = (number, write, change, before, after)
     changed = Self.differences(before, after)
+    summed = (change?.summedFields ?? []).map { [ExactText($0)] }
     assigned =
       switch change {
       case let change? where change.kind == .patch: change.overwrittenPaths.map { $0.map { ExactText($0) } }
@@ -58,6 +61,16 @@ struct RecordEffect {
 
 extension Set<FieldPath> {
   func covers(_ path: FieldPath) -> Bool { (0...path.count).contains { contains(Array(path[..<$0])) } }
+}
+
+extension [FieldPath] {
+  /// Whether one of the paths lies within a part of a record, or contains that part.
+  func touches(_ path: FieldPath) -> Bool { contains { $0.starts(with: path) || path.starts(with: $0) } }
+}
+
+extension JSON {
+  /// The part of a record at a path; null if the record has none.
+  func member(at path: FieldPath) -> JSON { path.reduce(self) { $0[$1.text] ?? .null } }
 }
 
 extension RecordCollection {

@@ -17,7 +17,7 @@ struct RefusalFilter {
 
   mutating func hasRefusal(in step: OrderStep, of view: DatabaseView) throws -> Bool {
     guard step.hasValues, mayHaveRefusals(from: step.blocks.lowerBound, in: view) else { return false }
-    return try step.applied.contains { try view.refusal(of: Ticket($0)) != nil }
+    return try step.applied.contains { try view.refusal(of: Ticket($0), appliedAt: step.blocks.upperBound) != nil }
   }
 
   private mutating func mayHaveRefusals(from start: UInt64, in view: DatabaseView) -> Bool {

@@ -69,7 +69,7 @@ extension DatabaseOperation {
   /// Whether the operation has its effect only once it is signed, or is a step of a procedure that waits for that.
   fileprivate var isAwaited: Bool {
     switch self {
-    case .change, .write, .edit, .mergeEdit, .program, .once, .resolve, .rewrite, .eraseReplies: false
+    case .change, .write, .edit, .mergeEdit, .program, .once, .resolve, .rewrite, .eraseReplies, .forgetRefusals: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
     case .setSchema, .extend, .drop, .reindex, .model, .configure: true
     }

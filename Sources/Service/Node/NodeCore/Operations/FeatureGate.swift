@@ -54,7 +54,10 @@ package final class FeatureGate {
   }
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
-  package func doubtAboutAll() throws -> MembersInDoubt? {
+  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .forgetRefusals([])) }
+
+  /// The members that may not know all operations of release 0.6.0, of which `resolve` is the last.
+  package func doubtAboutResolve() throws -> MembersInDoubt? {
     try doubt(about: .resolve(ConflictID(writes: [], names: []), message: []))
   }
 
@@ -88,6 +91,7 @@ package final class FeatureGate {
     case .edit: return common(.edit)
     case .mergeEdit: return common(.mergeEdit)
     case .eraseReplies: return common(.eraseReplies)
+    case .forgetRefusals: return common(.forgetRefusals)
     case .configure: return common(.configure)
     // The second format came with `extend`.
     case .setSchema(_, let text):

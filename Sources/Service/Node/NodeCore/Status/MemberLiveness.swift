@@ -18,7 +18,7 @@ struct MemberLiveness {
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
     return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + oldReleases(name)
-      + clocks(name) + missingVotes(name) + [ownMissingVote].compactMap(\.self)
+      + clocks(name) + missingVotes(name) + [ownMissingVote, stalledDownload(name)].compactMap(\.self)
   }
 
   /// A fast-forward is harmless in itself, but one to a wrong checkpoint never ends. Other obstacles are problems anyway.
@@ -90,6 +90,20 @@ struct MemberLiveness {
       .quorum,
       "no write can be signed: \(majority) of \(indexers.count) indexers must vote, but "
         + "\(absent.count) \(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
+  }
+
+  /// A writer that has left in the middle of its log is reported as silent instead.
+  private func stalledDownload(_ name: (Fixed32) -> String) -> NodeWait? {
+    let log = status.logs.first {
+      $0.standstill != nil && $0.reachedLength < $0.knownLength && !$0.isFrozen
+        && status.live?.exhaustedLogs[$0.key] == nil
+    }
+    guard let log, let time = log.standstill else { return nil }
+    let subject = log.role == "writer" ? "the log of \(name(log.key))" : "the view \(log.role ?? "")"
+    return NodeWait(
+      .download,
+      "the download of \(subject) has stood still for \(time / 1_000) s, at \(log.reachedLength) of \(log.knownLength) "
+        + "blocks; connect a node that has the missing blocks", from: [log.key])
   }
 
   /// Reports that signing has stalled, whether or not the cause is known. Liveness alone would miss it: indexers

@@ -29,6 +29,8 @@ extension NodeStatus {
     /// Whether the log is frozen because two different signed histories of it exist.
     public var isFrozen: Bool
     public var waits: [String]
+    /// For how many milliseconds the log has lacked the same block; nil unless that is too long.
+    package var standstill: UInt64?
 
     /// The greatest length known here or announced by a peer.
     public var knownLength: UInt64 { max(length, remoteLength ?? 0) }
@@ -67,6 +69,7 @@ extension NodeStatus.Log {
     object["peers"] = peerCount.map { .integer(Int64($0)) } ?? .null
     object["frozen"] = .bool(isFrozen)
     object["waits"] = .array(waits.map { .string($0) })
+    if let standstill { object["standstill"] = .integer(Int64(clamping: standstill)) }
     return .object(object)
   }
 
@@ -77,7 +80,8 @@ extension NodeStatus.Log {
       key: key, role: json["role"]?.string, length: json["length"]?.unsigned ?? 0, contiguousLength: length,
       reachedLength: length, remoteLength: json["remoteLength"]?.unsigned,
       peerCount: json["peers"]?.integer.map(Int.init),
-      isFrozen: json["frozen"]?.bool ?? false, waits: json["waits"]?.array?.compactMap(\.string) ?? [])
+      isFrozen: json["frozen"]?.bool ?? false, waits: json["waits"]?.array?.compactMap(\.string) ?? [],
+      standstill: json["standstill"]?.unsigned)
   }
 
   static func all(_ node: RegistryNode, _ status: AutobaseStatus, _ live: LiveStatus?) throws -> [NodeStatus.Log] {
@@ -96,7 +100,8 @@ extension NodeStatus.Log {
         key: key, role: role, length: length, contiguousLength: end(log.contiguousLength),
         reachedLength: max(end(log.wholeLength), ordered), historyStart: try log.cut().start,
         signedLength: signed ?? log.length, remoteLength: known.map { $0[key]?.remoteLength ?? 0 },
-        peerCount: known.map { $0[key]?.peerCount ?? 0 }, isFrozen: log.isFrozen, waits: known?[key]?.waits ?? [])
+        peerCount: known.map { $0[key]?.peerCount ?? 0 }, isFrozen: log.isFrozen, waits: known?[key]?.waits ?? [],
+        standstill: known?[key]?.standstill)
     }
     let writers = try status.writers.filter { $0.member?.isRemoved != true || $0.isLocal }.map {
       try report($0.key, $0.isLocal ? "local" : "writer", ordered: $0.orderedLength)

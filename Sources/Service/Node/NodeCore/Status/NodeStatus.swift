@@ -104,10 +104,10 @@ public struct NodeStatus: Sendable {
   /// A conflict is a problem only at a member, and only if the members allow the operation that ends the conflict.
   private func problem(ofConflicts node: RegistryNode) -> NodeWait? {
     guard conflicts.alarming > 0, members.contains(where: { $0.key == base.localKey && !$0.member.isRemoved }),
-      (try? FeatureGate(node).doubtAboutAll() == nil) == true
+      (try? FeatureGate(node).doubtAboutResolve() == nil) == true
     else { return nil }
     let subject = conflicts.alarming == 1 ? "1 lost write awaits" : "\(conflicts.alarming) lost writes await"
-    return NodeWait(.conflict, "\(subject) a repair or a dismissal: see `ab-linearize conflicts --open`").asSentence
+    return NodeWait(.conflict, "\(subject) a repair or a dismissal: see `registry-admin repair --dry-run`").asSentence
   }
 
   /// The problems for which an operator must act. Empty when the node is healthy.

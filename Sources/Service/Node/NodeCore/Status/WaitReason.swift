@@ -20,7 +20,7 @@ extension NodeStatus {
     case clone, clock, indirect, unprotected
     case notAdmitted = "not-admitted"
     case oldRelease = "old-release"
-    case diverged, replay, stalled
+    case diverged, replay, stalled, download, parted
     case noAgreement = "no-agreement"
     case oddMember = "odd-member"
     case cannotVote = "cannot-vote"
@@ -52,7 +52,7 @@ extension NodeStatus {
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .oldRelease,
         .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
         .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase,
-        .certificate, .conflict:
+        .certificate, .conflict, .download, .parted:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed, .clusterSecret:

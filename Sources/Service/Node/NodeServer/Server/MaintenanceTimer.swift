@@ -57,6 +57,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     removals.tick(host)
     admission.tick(host, at: now)
     host.followInitialFetch(at: now)
+    host.driver.noteDownloads(at: now)
     if now >= slowTime {
       (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)
       // Deleting a large file would block the event loop.

@@ -24,7 +24,7 @@ extension NodeDriver {
     live.joining = clusterWaits.joining
     live.isolations += clusterWaits.foreign
     (live.secretFile, live.secretWaits) = clusterSecret
-    live.processWaits = processWaits()
+    live.processWaits = processWaits() + partingWaits
     live.permittedWriters = (live.nodes ?? []).map(\.key).filter {
       $0 != node.localKey && card(of: $0).map(hasOwnPermission) == true
     }
@@ -59,6 +59,9 @@ extension NodeDriver {
     do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }
   }
 
+  /// Call this about once a second, so that the status can report a download that stands still.
+  package func noteDownloads(at now: UInt64) { peers?.noteDownloads(at: now) }
+
   /// Nil in a stage that does not talk to the peers.
   package func clocks(at now: UInt64) -> MemberClocks? { peers?.cards.clocks(at: now) }
 
@@ -66,7 +69,15 @@ extension NodeDriver {
   func stageWaits(at now: UInt64) -> [NodeWait] {
     var live = LiveStatus()
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
-    return live.obstacles + processWaits()
+    return live.obstacles + processWaits() + partingWaits
+  }
+
+  private var partingWaits: [NodeWait] {
+    guard node.base.holdsLastCopy else { return [] }
+    let text =
+      "another member has replaced the indexers with `recover-quorum`, but lacks signed writes that are compacted here, so this "
+      + "node stays with its own indexers. Keep this store, and let that member join again with an empty one"
+    return [NodeWait(.parted, text).asSentence]
   }
 
   /// Why the node cannot vote, for its heartbeats; nil if it can.

@@ -28,6 +28,7 @@ final class PeerPart {
   private let sharedLogs: SharedLogs
   private let topic: WakeupTopic
   private var foreignPeers = ForeignPeers()
+  private var downloads = DownloadClock()
   /// The connections on which logs of writers are replicated, with the keys of their peers.
   private var nodes: [ObjectIdentifier: Fixed32?] = [:]
   private var served = ReplicationDemand()
@@ -315,6 +316,24 @@ final class PeerPart {
 
   // MARK: Status
 
+  /// Looks how far the downloads have come.
+  func noteDownloads(at now: UInt64) {
+    var starts: [Fixed32: UInt64] = [:]
+    for log in wanted where log.isActive && log.key != node.localKey && !replicator.streams.isEmpty {
+      guard let core = replicator.core(discoveryKey(of: log.key)) else { continue }
+      let end = log.role == .writer ? core.claimedLength ?? core.log.length : core.log.length
+      guard case let whole = core.log.wholeLength, whole < end else { continue }
+      let start = max(whole, log.role == .writer ? appliedLength(of: log.key) : 0)
+      if start < end { starts[log.key] = start }
+    }
+    downloads.note(starts, at: now)
+  }
+
+  /// After a fast-forward or a compaction, the entries that are applied already may be missing.
+  private func appliedLength(of writer: Fixed32) -> UInt64 {
+    (try? node.base.reading { try node.base.member(writer) })?.length ?? 0
+  }
+
   func status(at now: UInt64) -> LiveStatus {
     let roles = Dictionary(wanted.map { ($0.key, $0.role) }) { first, _ in first }
     var live = LiveStatus()
@@ -327,7 +346,9 @@ final class PeerPart {
         case .fastForward?: "fast-forward"
         case nil: nil as String?
         }
-      return NodeStatus.Log(core, role: role, isOfRegistry: isOfRegistry(core.log))
+      var log = NodeStatus.Log(core, role: role, isOfRegistry: isOfRegistry(core.log))
+      log.standstill = downloads.standstill(of: key, at: now)
+      return log
     }
     let skews = node.localKey.map(cards.clocks(at: now).skews) ?? [:]
     live.nodes = cards.nodes(at: now).map { member in
@@ -340,8 +361,7 @@ final class PeerPart {
     (live.copies, live.scrub) = (copies.status(at: now), scrub)
     live.lastReplicas = copies.lastReplicas(at: now)
     for core in replicator.coreReplicators where roles[core.log.key] == .writer {
-      // After a fast-forward or a compaction, the entries that are applied already may be missing.
-      let applied = (try? node.base.reading { try node.base.member(core.log.key) })?.length ?? 0
+      let applied = appliedLength(of: core.log.key)
       if (try? core.hasAllOfPeers(from: applied)) == true { live.exhaustedLogs[core.log.key] = core.log.length }
     }
     live.replicatingCount = replicator.streams.count { stream in

@@ -241,6 +241,17 @@ extension RegistryService {
     state.question = state.question ?? quorum.join()
     throw .quorum
   }
+
+  /// Suspends the repair or dismissal of a conflict until a majority has confirmed the state, whatever the call's options. At a site
+  /// that is cut off, such a write could undo signed work that the site has not seen.
+  func requireMajority(for state: CallState) throws {
+    guard let quorum, !node.isOnlyIndexer, !quorum.hasConfirmed(state) else { return }
+    guard !quorum.isLost, try dependsOnJavaScript || isConfirmed(state) else {
+      throw RegistryFailure.refused(
+        "Nothing was stored: a conflict can be repaired or dismissed only at a node that reaches a majority of the indexers",
+        .noMajority)
+    }
+  }
 }
 
 extension RegistryNode {

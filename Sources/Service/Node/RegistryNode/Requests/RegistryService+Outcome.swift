@@ -10,6 +10,11 @@ extension RegistryService {
     if let refusal = try node.records.refusal(of: ticket) {
       throw try FailureLog(log: node.base.local).explain(refusal, of: ticket)
     }
+    if try node.records.mayHaveForgotten(ticket) {
+      throw RegistryFailure.refused(
+        "The outcome is unknown: the write is so old that a compaction may have deleted the note of its refusal",
+        .fateUnknown)
+    }
     guard let reply = try Replies(node.records).reply(of: ticket) ?? replyWithoutNote(ticket) else {
       return Array("{}".utf8)
     }

@@ -87,7 +87,7 @@ extension WriteBatch {
   /// - Returns: false unless the write has an id and exactly one change.
   mutating func noteRefusal() throws -> Bool {
     guard case .changes(let changes, _)? = context.request, changes.count == 1 else { return false }
-    if mustStore, context.id == nil, let log = node.base.local, try gate.doubtAboutAll() == nil {
+    if mustStore, context.id == nil, let log = node.base.local, try gate.doubtAboutResolve() == nil {
       context.id = WriteID(key: log.key.bytes, method: "\(log.length + UInt64(waiting.count))", request: [])
     }
     guard context.id != nil else { return false }

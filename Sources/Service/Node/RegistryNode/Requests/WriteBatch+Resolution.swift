@@ -9,6 +9,7 @@ extension WriteBatch {
     try claim(.resolution(resolution))
     _ = try gate.admit(dismissal)
     guard !isReadingOnly else { throw Wait.otherWriter }
+    try context.state.map(service.requireMajority)
     // A log entry has only one id, and the id of an ignored write matters more than that of the call.
     if resolution.writeID != nil { context.id = nil }
     if resolution.writeID != nil || resolved.contains(conflict) { try flush() }

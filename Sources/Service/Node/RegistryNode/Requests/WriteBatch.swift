@@ -414,7 +414,8 @@ extension DatabaseOperation {
     case .change(let change): change.kind == .delete
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
-    case .program, .setSchema, .extend, .drop, .reindex, .once, .rewrite, .eraseReplies, .resolve: false
+    case .program, .setSchema, .extend, .drop, .reindex, .once, .rewrite, .eraseReplies, .forgetRefusals, .resolve:
+      false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers, .configure: true
     }
   }

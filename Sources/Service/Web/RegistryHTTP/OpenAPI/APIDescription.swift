@@ -107,7 +107,7 @@ package struct APIDescription: Sendable {
     case .openAPI: operation = .document("get openapi", "Read this description", components)
     case .outcome: operation = .outcome(components)
     case .call(let name): return .call(name, try MethodCall(name, commands: commands) { definition }, components)
-    case .page, .status, .conflicts, .peers, .health, .ready, .metrics, .graph: return nil
+    case .page, .status, .conflicts, .repair, .peers, .health, .ready, .metrics, .graph: return nil
     }
     operation.need = Resource.need(of: method)
     return operation

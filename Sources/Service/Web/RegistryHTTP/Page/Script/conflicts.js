@@ -26,8 +26,8 @@ async function showConflicts() {
       ['replaced', 'refused'].map((kind) => get('/status/conflicts?kind=' + kind)))
     fill($('conflicts'), ...conflictSection('Writes replaced by a write that had not seen them', replaced),
       ...conflictSection('Writes that were stored, and then refused', refused),
-      commandBlock('On a node, print requests that repair the open conflicts', 'ab-linearize conflicts --requests'),
-      commandBlock('Print a request that dismisses one conflict', 'ab-linearize conflicts --dismissals --id ID'))
+      commandBlock('On a node, repair the open conflicts', 'registry-admin repair'),
+      commandBlock('Dismiss one conflict', 'registry-admin repair --dismiss --id ID'))
     tell()
   } catch (error) {
     tell(error)

@@ -3,7 +3,6 @@ import ByteCoding
 import Database
 import Hyperbee
 import HypercoreCrypto
-import JSON
 
 /// The database as one writer saw it while that writer missed the writes of others.
 ///
@@ -22,11 +21,6 @@ final class WriterState {
   private var isExact = true
   /// For each log, the first entry with an operation that the writer has missed.
   private var firstMissed: [Fixed32: Checkout] = [:]
-  /// For each record, the places of missed steps whose changes are not in `missedPaths` yet.
-  private var missedPlaces: [[UInt8]: [UInt64]] = [:]
-  private var missedPaths: [[UInt8]: Set<FieldPath>] = [:]
-  /// The records in `missedPaths` that a missed write has created.
-  private var missedCreations: Set<[UInt8]> = []
 
   /// - Parameter start: a state all of whose writes the writer had seen.
   init(from start: OrderState, _ cache: StepCache) {
@@ -59,19 +53,9 @@ final class WriterState {
   private func verdict(on write: LoggedWrite, _ blocks: Range<UInt64>) throws -> ConflictMark.Verdict {
     guard let view = memory?.view else { return .refusedAtItsNode }
     // A node logs a write without an id only after the write has held there.
-    if write.id != nil {
-      guard isExact else { return .unknownAtItsNode }
-      guard try write.outcome(blocks, nil, view).kind == .applied else { return .refusedAtItsNode }
-    }
-    for change in write.changes ?? [] where change.kind == .patch || !change.blindPaths.isEmpty {
-      // Members ignore a change whose key cannot be written.
-      guard let target = try? change.target() else { continue }
-      let missed = try Array(missedChanges(of: target))
-      // The key now belongs to another record than the one that the writer had patched.
-      if change.kind == .patch, missedCreations.contains(target) { return .overwritesUnseenWork }
-      if !RecordEffect.overlap(change.blindPaths, missed).isEmpty { return .overwritesUnseenWork }
-    }
-    return .lost
+    guard write.id != nil else { return .lost }
+    guard isExact else { return .unknownAtItsNode }
+    return try write.outcome(blocks, nil, view).kind == .applied ? .lost : .refusedAtItsNode
   }
 
   /// Applies the entries of a step that the writer had seen, and notes the others.
@@ -92,11 +76,6 @@ final class WriterState {
       } else {
         try beginMemory(at: step.before)
         if firstMissed[entry.key] == nil { firstMissed[entry.key] = entry }
-      }
-    }
-    if step.hasValues, !step.blocks.isEmpty, let last = step.applied.last, !clock.includes(last) {
-      for record in try cache.writes(of: step).records {
-        missedPlaces[record.target, default: []].append(step.before.place)
       }
     }
     reached = step.after
@@ -124,25 +103,5 @@ final class WriterState {
     }
     if log.appendedByteCount > Self.maximumByteCount { isExact = false }
     return start..<log.length
-  }
-
-  /// The parts of a record that missed writes have changed.
-  private func missedChanges(of target: [UInt8]) throws -> Set<FieldPath> {
-    for place in missedPlaces.removeValue(forKey: target) ?? [] {
-      let writes = try cache.writes(after: place)
-      for effect in try writes.recordNumbers[target].map(writes.effects) ?? [] {
-        missedPaths[target, default: []].formUnion(effect.changed)
-        if effect.before.isNull, !effect.after.isNull { missedCreations.insert(target) }
-      }
-    }
-    return missedPaths[target] ?? []
-  }
-}
-
-extension Change {
-  /// The parts of its record that the change overwrites, whatever they hold.
-  var blindPaths: [FieldPath] {
-    guard condition == nil else { return [] }
-    return kind == .patch ? overwrittenPaths.map { $0.map { ExactText($0) } } : [[]]
   }
 }
