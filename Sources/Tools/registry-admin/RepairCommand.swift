@@ -83,8 +83,10 @@ struct RepairCommand: ParsableCommand {
     guard let (kind, collection) = change.object?.first(where: { Change.Kind(rawValue: $0.0) != nil }) else {
       return ""
     }
-    let fields = (change["record"] ?? change["key"])?.object?.filter { name, _ in
-      PatchSection(rawValue: name) != .conditions && conflict.record?.key[name] == .none
+    let fields = (change["record"] ?? change["key"])?.object?.compactMap { name, value -> (String, JSON)? in
+      guard PatchSection(rawValue: name) != .conditions, conflict.record?.key[name] == .none else { return nil }
+      guard kind == "patch", value["eq"] != .none, value["add"] == .none else { return (name, value) }
+      return value["set"].map { (name, $0) }
     }
     let text = RecordText(.object(JSONObject(fields ?? [])), keyPaths: [], keepsNulls: kind == "patch").fieldsText(
       .whole)

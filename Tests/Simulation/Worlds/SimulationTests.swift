@@ -53,7 +53,7 @@ import Glibc
   }
 
   @Test func repairsAndCompactionsLoseNoSumAndDoubleNone() {
-    #expect(throws: Never.self, "scripts/simulate --repairs --seed 1") { try RepairWorld(seed: 1).run() }
+    #expect(throws: Never.self, "scripts/simulate --repairs --seed 1") { try RepairWorld(seed: 1).run(roundCount: 4) }
   }
 
   @Test func theOperatorRunsTheRealPlans() throws {

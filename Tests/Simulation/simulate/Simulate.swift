@@ -48,7 +48,7 @@ import Glibc
       return (mixed.world, mixed.run)
     case "--repairs":
       let repairs = RepairWorld(seed: settings.seed)
-      return (repairs.world, repairs.run)
+      return (repairs.world, { try repairs.run() })
     default:
       let world = World(settings)
       return (world, { try world.run().description })

@@ -17,7 +17,6 @@ package final class RepairWorld {
        {"name": "label", "type": "string"}, {"name": "note", "type": "string"}]}],
      "collections": [{"name": "row", "schema": "@books/row", "key": ["id"]}]}
     """
-  private static let roundCount = 8
 
   package let world: World
   private var generator: SeededGenerator
@@ -29,9 +28,10 @@ package final class RepairWorld {
     world = World(WorldSettings(seed: seed, minutes: 0, faults: [], syncsEachCommit: true))
   }
 
+  /// - Parameter roundCount: the number of partitions.
   /// - Returns: one line about the run.
   /// - Throws: ``Violation``, or an unexpected error of a node.
-  package func run() throws -> String {
+  package func run(roundCount: Int = 8) throws -> String {
     world.definition = try Definition(Description(JSON(parsing: Self.schema), name: "books.json"), after: nil)
     try world.found()
     try visit(world.nodes[0]) { [unowned self] process in
@@ -39,7 +39,7 @@ package final class RepairWorld {
     }
     try pass(seconds: 2..<3)
     editors.next()
-    for _ in 0..<Self.roundCount {
+    for _ in 0..<roundCount {
       // One node is cut off, or all are, or none is.
       let layout = [[0: 1], [1: 1], [2: 1], [0: 1], [1: 1], [2: 1], [1: 1, 2: 2], [:], [:]][below(9)]
       world.network.divide(layout)
@@ -97,9 +97,14 @@ package final class RepairWorld {
   /// Open conflicts hold the compactions back.
   private func dismiss(at node: SimulatedNode) throws {
     let open = try visit(node) { [unowned self] in try conflicts(at: $0).filter { $0["state"] == "open" } }
-    guard !open.isEmpty, try send(open.compactMap { $0["dismissal"] }, at: node).isEmpty else { return }
-    counts["dismissed", default: 0] += open.count
-    for conflict in open { editors.ledger.dismiss(conflict, rows: try visit(node) { [unowned self] in rows(at: $0) }) }
+    _ = try send(open.compactMap { $0["dismissal"] }, at: node)
+    try visit(node) { [unowned self] process in
+      for conflict in try conflicts(at: process) where conflict["state"] == "dismissed" {
+        guard open.contains(where: { $0["id"] == conflict["id"] }) else { continue }
+        editors.ledger.dismiss(conflict, rows: rows(at: process))
+        counts["dismissed", default: 0] += 1
+      }
+    }
   }
 
   private func compact(_ node: SimulatedNode) throws {
@@ -138,6 +143,7 @@ package final class RepairWorld {
     var (index, order) = (ConflictIndex(), try process.signedOrder())
     _ = try index.advance(index.finder(in: order), in: order, limit: .max)
     let all = try index.list(in: order, ConflictSelection(), limit: 1_000) { "\($0)" }["conflicts"]?.array ?? []
+    for conflict in all { world.note("\(process.owner.name) lists \(conflict)", isRoutine: true) }
     try editors.ledger.checkStates(of: all)
     return all
   }

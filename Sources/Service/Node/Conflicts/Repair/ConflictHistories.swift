@@ -11,7 +11,7 @@ import JSON
 struct ConflictHistories {
   private(set) var records: [[UInt8]: RecordHistory] = [:]
   /// The state at which the histories begin. It is later than wanted if a part of the order is not stored.
-  private(set) var start: OrderState
+  private var start: OrderState
   private(set) var end: OrderState
   /// The last write of a caller under each id that an ignored write has.
   private(set) var attempts: [WriteID: Checkout] = [:]
@@ -21,11 +21,22 @@ struct ConflictHistories {
   /// Finds the conflicts that repairs name. A node's index forgets those that have ended.
   private let finder: ConflictFinder
   private var marks: [ConflictID: ConflictMark] = [:]
+  /// The last state that a put in the histories had seen, if that is before ``start``.
+  private var neededPlace: UInt64?
 
   /// Nil if nothing of the order is stored from the conflicts on.
-  init?(of conflicts: [Conflict], _ cache: StepCache) throws {
+  static func read(for conflicts: [Conflict], _ cache: StepCache) throws -> Self? {
+    var histories = try Self(of: conflicts, from: cache.order.lastPlace(seenByWritersOf: conflicts.map(\.mark)), cache)
+    // The put of a third site may rest on an even earlier state.
+    while let known = histories, let place = known.neededPlace {
+      histories = try Self(of: conflicts, from: place, cache)
+      if histories?.start.place == known.start.place { break }
+    }
+    return histories
+  }
+
+  private init?(of conflicts: [Conflict], from place: UInt64, _ cache: StepCache) throws {
     let order = cache.order
-    let place = try order.lastPlace(seenByWritersOf: conflicts.map(\.mark))
     guard let first = try ifStored({ try order.state(atMost: place) }) ?? order.firstState(after: place) else {
       return nil
     }
@@ -66,10 +77,15 @@ struct ConflictHistories {
     }
     func append(_ effect: RecordEffect, isApplied: Bool, seeing clock: VectorClock, to target: [UInt8]) throws {
       let repaired = try effect.write.repaired.flatMap { try mark($0, upTo: step.before.place) }
+      let missesStart = !start.heads.allSatisfy(clock.includes)
+      if missesStart, neededPlace == nil, effect.isWhole {
+        neededPlace = try cache.order.lastPlace(seenBy: clock, upTo: start)
+      }
+      let new = RecordHistory.Step(
+        effect: effect, clock: clock, repaired: repaired, missesStart: missesStart,
+        refusal: isApplied ? nil : step.after.heads)
       try history(of: target)?.append(
-        RecordHistory.Step(
-          effect: effect, clock: clock, repaired: repaired, refusal: isApplied ? nil : step.after.heads),
-        as: ConflictMark.Write(writes, effect.number), isConcurrent: !step.before.heads.allSatisfy(clock.includes),
+        new, as: ConflictMark.Write(writes, effect.number), isConcurrent: !step.before.heads.allSatisfy(clock.includes),
         isLate: step.before.place > lastPlace)
     }
     func attempt(_ number: Int, on target: [UInt8]) -> RecordEffect {

@@ -15,6 +15,8 @@ final class RecordHistory {
     let clock: VectorClock?
     /// The conflict that the step repairs, if the finder has come across that conflict.
     let repaired: ConflictMark?
+    /// Whether the step had not seen the state at which the history begins. What its node had is then not known.
+    var missesStart = false
     /// For a write that the order has not applied, the heads that a writer needs in order to know that.
     var refusal: [Checkout]?
     /// For a put without a condition, the record that its node had.
@@ -68,7 +70,9 @@ final class RecordHistory {
     {
       return
     }
-    if step.refusal == nil, let change = step.effect.change, change.kind == .put, change.condition == nil {
+    if step.refusal == nil, !step.missesStart, let change = step.effect.change, change.kind == .put,
+      change.condition == nil
+    {
       step.found = try isConcurrent ? record(seenBy: step) : step.effect.before
     }
     let number = steps.count

@@ -18,7 +18,7 @@ struct RepairPlanner {
 
   /// Nil if the history of the conflicts is not stored.
   init?(for conflicts: [Conflict], _ scope: RepairPlan.Scope, _ cache: StepCache) throws {
-    guard let histories = try ConflictHistories(of: conflicts, cache) else { return nil }
+    guard let histories = try ConflictHistories.read(for: conflicts, cache) else { return nil }
     let (signed, length) = (cache.order.view, histories.end.viewLength)
     (self.histories, self.scope) = (histories, scope)
     view = DatabaseView(
@@ -53,9 +53,7 @@ struct RepairPlanner {
   private func history(of change: Change, in mark: ConflictMark) throws -> RecordHistory {
     guard let history = try histories.records[change.target()] else { throw Reason.missingHistory }
     for case let write? in [mark.loser, mark.winner] {
-      guard let clock = history[write].flatMap({ history.steps[$0].clock }),
-        histories.start.heads.allSatisfy(clock.includes)
-      else { throw Reason.missingHistory }
+      guard let number = history[write], !history.steps[number].missesStart else { throw Reason.missingHistory }
     }
     if mark.position.viewLength <= scope.untrackedLength, let last = history[mark.deciding],
       history.steps[(last + 1)...].contains(where: { !$0.isRepair && !$0.effect.changed.isEmpty })

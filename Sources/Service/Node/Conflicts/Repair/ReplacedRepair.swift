@@ -130,6 +130,7 @@ struct ReplacedRepair {
 
   /// A lost value may replace the winner's value, and work that the lost write had seen, but nothing else.
   private func requireNoOtherWork(at path: FieldPath, than makers: [Int]) throws {
+    if makers.contains(where: { history.steps[$0].missesStart }) { throw Reason.missingHistory }
     if makers.contains(where: { history.steps[$0].found != .none && history.mayCarryRefusal($0, at: path) }) {
       throw Reason.unknownOutcome
     }
