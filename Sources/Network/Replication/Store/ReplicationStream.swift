@@ -204,6 +204,8 @@ public final class ReplicationStream {
     store.touch(known.core)
     store.scheduleIdleCheck()
     if isRemote, !wasOpen, !isClosed, known.core.isActive { rejections.add(replicator.pairKey, now: now) }
+    // To the owner, a channel that is opened anew has the same peer.
+    guard !known.peer.hasIgnoredRequests || isClosed || replicator.state.isFrozen else { return }
     store.onPeer?(
       self, replicator, wasOpen ? .closed(contiguousLength: known.peer.have.contiguous) : .rejected)
     if wasOpen || !isRemote, !isClosed, replicator.state.isFrozen { return openFrozen(known.core) }

@@ -38,8 +38,7 @@ struct CompactionHolds {
       let heard = nodes.filter { $0.server != nil && $0.silence.map { .milliseconds($0) < elapsed } == true }.map(\.key)
       // An indexer's first act is a vote, so one without a log entry is still downloading, or has never started.
       let joining = try node.look {
-        try node.members().filter { node.base.info.pendingIndexers.contains($0.key) && $0.member.length == 0 }.map(
-          \.key)
+        try node.base.info.pendingIndexers.filter { try node.base.member($0)?.length == 0 }
       }
       func isUp(_ member: Fixed32) -> Bool { member == node.localKey || (heard + joining).contains(member) }
       let search = HoldSearch(try StoredSignedOrder(node.store, node.look { try StoredSignedOrder.Extent(node.base) }))

@@ -319,7 +319,8 @@ final class PeerPart {
   /// Looks how far the downloads have come.
   func noteDownloads(at now: UInt64) {
     var starts: [Fixed32: UInt64] = [:]
-    for log in wanted where log.isActive && log.key != node.localKey && !replicator.streams.isEmpty {
+    for log in wanted
+    where log.isActive && log.download != .nothing && log.key != node.localKey && !replicator.streams.isEmpty {
       guard let core = replicator.core(discoveryKey(of: log.key)) else { continue }
       let end = log.role == .writer ? core.claimedLength ?? core.log.length : core.log.length
       guard case let whole = core.log.wholeLength, whole < end else { continue }
