@@ -35,7 +35,7 @@ struct RepairCommand: ParsableCommand {
   @Flag(name: .customLong("json"), help: "Print the result as JSON.")
   var isJSON = false
 
-  @Option(help: ArgumentHelp("How long to wait for signatures (default: 30s).", valueName: "time"))
+  @Option(help: ArgumentHelp("How long to wait for history, and for each signature (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
   func run() throws {
@@ -96,9 +96,9 @@ struct RepairCommand: ParsableCommand {
   }
 
   private func summary(of result: RepairResult, _ verb: String) -> String {
-    let endedCount = result.plan.requests.count - result.failures.count
+    let endedCount = result.ended.count
     let openCount = result.plan.left.count + result.failures.count
-    guard endedCount + openCount > 0 else {
+    guard endedCount + openCount > 0 || !result.plan.isComplete else {
       return "No conflict\(collections.isEmpty ? "" : " of that collection") is open."
     }
     let done = isDryRun ? "Would \(verb)" : dismisses ? "Dismissed" : "Repaired"
@@ -109,6 +109,11 @@ struct RepairCommand: ParsableCommand {
     for (number, reason) in result.failures.sorted(by: { $0.key < $1.key }) {
       let conflict = result.plan.requests[number].conflict
       Messages.warning("\(conflict.id), \(DisplayText.code(conflict.subject)): \(reason)")
+    }
+    guard result.plan.isComplete else {
+      throw ToolError(
+        .temporary, "further conflicts may be open, because this node has not fetched all history yet",
+        hint: "run the command again later, or at another node")
     }
     guard result.failures.isEmpty else {
       throw ToolError(

@@ -20,6 +20,11 @@ extension CoreReplicator {
   /// The greatest length that a peer claims, if the log is shorter.
   package var claimedLength: UInt64? { remoteLength > state.length ? remoteLength : nil }
 
+  /// Whether peers have told what they have, and none has a block.
+  package func isAbsentAtPeers(_ index: UInt64) -> Bool {
+    peers.allSatisfy { $0.hasSynced && !$0.owesHoldings && !$0.have.contains(index) }
+  }
+
   /// Whether peers have told what they have, and none can continue the blocks that are stored from `start` on.
   package func hasAllOfPeers(from start: UInt64) throws -> Bool {
     let open = peers.filter(\.isOpen)

@@ -1,6 +1,7 @@
 import Autobase
 package import Conflicts
 import Corestore
+import Glibc
 import JSON
 import Registry
 import RegistryClient
@@ -42,11 +43,17 @@ package struct RepairNode {
     return try StoredSignedOrder(store, store.read { try StoredSignedOrder.Extent(RegistryNode(store).base) })
   }
 
+  /// Waits while the node fetches history that it has skipped, as it does after a long absence.
   package func plan(_ choice: ConflictChoice, dismisses: Bool) throws -> RepairPlan {
-    let order = try freshOrder()
-    var index = ConflictIndex.read(in: directory)
-    index.releases = try store.read { try MemberReleases(RegistryNode(store)) }
-    return try index.plan(in: order, choice, dismisses: dismisses)
+    let end = TransportLoop.now + timeoutMilliseconds
+    while true {
+      let order = try freshOrder()
+      var index = ConflictIndex.read(in: directory)
+      index.releases = try store.read { try MemberReleases(RegistryNode(store)) }
+      let plan = try index.plan(in: order, choice, dismisses: dismisses)
+      if plan.isComplete || TransportLoop.now >= end { return plan }
+      usleep(1_000_000)
+    }
   }
 
   /// Sends the requests, and waits until their outcomes are signed. A failure other than a refusal ends the run.
@@ -56,7 +63,7 @@ package struct RepairNode {
     var result = RepairResult(plan, isDryRun: false)
     func reply(to number: Int, _ wait: () throws -> [UInt8]) throws -> [UInt8]? {
       do { return try wait() } catch let refusal as NodeClient.Refusal where refusal.code?.refusesOneRepair == true {
-        result.failures[number] = refusal.reason
+        result.note(refusal: refusal.reason, of: number)
         return nil
       }
     }

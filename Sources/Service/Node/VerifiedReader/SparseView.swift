@@ -18,6 +18,8 @@ package final class SparseView: @unchecked Sendable {
   package let key: Fixed32
   /// Set if no peer confirms that the view is current: the view's manifest, and which view keys the peers name instead.
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
+  /// Whether a read fails soon if no peer has a block. The caller then asks anew, since a compaction may have deleted that block.
+  package var failsSoon = false
   private let connections: ConnectionPool
   private let environment: any ReaderEnvironment
   private let provers: Provers
@@ -185,15 +187,19 @@ package final class SparseView: @unchecked Sendable {
   private func fetch(_ block: UInt64?, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
     var (isAsked, isDone) = (false, false)
     func isFetched() throws -> Bool {
-      let result: Bool? = connections.wait(within: connections.timeoutMilliseconds) { [self] in
-        if !exchange(&isAsked, with: true) {
-          ask { isDone = true }
-          core.flush()
+      let end = TransportLoop.now + connections.timeoutMilliseconds
+      while case let now = TransportLoop.now, now < end {
+        let result: Bool? = connections.wait(within: min(end - now, 1_000)) { [self] in
+          if !exchange(&isAsked, with: true) {
+            ask { isDone = true }
+            core.flush()
+          }
+          return isDone || core.peers.isEmpty ? isDone : nil
         }
-        return isDone || core.peers.isEmpty ? isDone : nil
+        if let result { return result }
+        if failsSoon, let block, connections.perform({ [core] in core.isAbsentAtPeers(block) }) { break }
       }
-      guard let result else { throw lateness(of: block) }
-      return result
+      throw lateness(of: block)
     }
     if try isFetched() { return }
     let reason = connections.perform { [self] in

@@ -39,7 +39,7 @@ struct ConflictRepair {
       return .more(
         try .readingOrder(of: service.node, otherwise: sending) { order in
           let plan = try index.plan(in: order, choice, dismisses: dismisses)
-          guard !isDryRun else { return .json(RepairResult(plan, isDryRun: true).json) }
+          guard !isDryRun else { return RepairResult(plan, isDryRun: true).response }
           handover.plan.withLock { $0 = plan }
           return nil
         })
@@ -68,7 +68,7 @@ struct ConflictRepair {
 
     private func awaitOutcome(from index: Int) -> Step {
       guard index < tickets.count else {
-        return .answer(.json(result.json, result.failures.isEmpty ? .ok : .conflict))
+        return .answer(result.response)
       }
       return .ask(WriteAnswer.outcome(of: tickets[index].ticket)) { [self] reply in
         .continuing {
@@ -82,8 +82,14 @@ struct ConflictRepair {
     private func holds(_ number: Int, _ reply: Result<[UInt8], RegistryFailure>) throws(Refusal) -> Bool {
       guard case .failure(let failure) = reply else { return true }
       guard FailureCode(failure.code)?.refusesOneRepair == true else { throw Refusal(failure) }
-      result.failures[number] = "\(failure)"
+      result.note(refusal: "\(failure)", of: number)
       return false
     }
+  }
+}
+
+extension RepairResult {
+  fileprivate var response: HTTPResponse {
+    .json(json, !plan.isComplete ? .unavailable : failures.isEmpty ? .ok : .conflict)
   }
 }

@@ -36,6 +36,7 @@ final class RemoteView {
   /// Whether one of our nodes has proved the last state as that of its own database.
   private(set) var isOfNode = false
   private var hasAskedForCut = false
+  private var isPersisting = false
   /// The blocks with the entries of the first state after the cut.
   private var keptBlocks: Set<UInt64>?
 
@@ -156,6 +157,7 @@ final class RemoteView {
     case .proven(let registry):
       let found = try registry.find()
       (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
+      view?.failsSoon = isPersisting
       (cut, isOfNode) = (found.cut, found.servers.contains { !found.unproven.contains($0) })
       if let choice = found.choice, let manifest = view?.manifest() {
         cipher = found.state.cipher(of: choice, manifest)
@@ -212,8 +214,9 @@ final class RemoteView {
     way = .proven(try RemoteRegistry(.formerView(manifest), options))
   }
 
-  /// Runs `body`, and again with new connections while nodes come and go.
+  /// Runs `body`, and again with new connections while nodes come and go, or compact.
   func persisting<R>(_ body: () throws -> R) throws -> R {
+    isPersisting = true
     let end = TransportLoop.now + options.nodes.timeoutMilliseconds
     while true {
       do { return try body() } catch let error as any ToolErrorConvertible where error.toolError.status == .temporary {

@@ -48,7 +48,9 @@ extension ConflictIndex {
   ) throws -> JSON {
     let (index, finder, gaps) = try caughtUp(with: order, since: selection.since)
     let scope = RepairPlan.Scope(areNamed: choice.namesConflicts, untrackedLength: index.untrackedLength)
-    let plan = try RepairPlan(repairing: index.openConflicts(selection, choice, finder), scope, finder)
+    var choice = choice
+    let plan = try RepairPlan(repairing: index.openConflicts(selection, &choice, finder), scope, finder)
+    try choice.requireAllFound(isOpen: true)
     func first(of items: [JSON]) -> [JSON] {
       var size = 0
       return items.prefix(limit).prefix { item in exchange(&size, with: size + item.utf8().count) < Self.maximumListSize
@@ -61,24 +63,26 @@ extension ConflictIndex {
 
   /// The plan of `registry-admin repair`, and of its HTTP route.
   package func plan(in order: StoredSignedOrder, _ choice: ConflictChoice, dismisses: Bool) throws -> RepairPlan {
-    let (index, finder, _) = try caughtUp(with: order, since: nil, readLimit: .max)
-    let conflicts = try index.openConflicts(ConflictSelection(), choice, finder)
-    guard !dismisses else { return try RepairPlan(dismissing: conflicts) }
+    let start = try fits(order) ? beforeFilledGap(in: order) ?? self : self
+    let (index, finder, _) = try start.caughtUp(with: order, since: nil, readLimit: .max)
+    let isComplete = try finder.remainingGap == nil && index.gaps.allSatisfy { try order.isCompacted($0.missingPlace) }
+    var choice = choice
+    let conflicts = try index.openConflicts(ConflictSelection(), &choice, finder)
+    if isComplete { try choice.requireAllFound(isOpen: true) }
     let scope = RepairPlan.Scope(
       areNamed: choice.namesConflicts, earlier: Set(index.open.keys).subtracting(index.alarming),
       untrackedLength: index.untrackedLength)
-    return try RepairPlan(repairing: conflicts, scope, finder)
+    var plan = try dismisses ? RepairPlan(dismissing: conflicts) : RepairPlan(repairing: conflicts, scope, finder)
+    plan.isComplete = isComplete
+    return plan
   }
 
   private func openConflicts(
-    _ selection: ConflictSelection, _ choice: ConflictChoice, _ finder: ConflictFinder
+    _ selection: ConflictSelection, _ choice: inout ConflictChoice, _ finder: ConflictFinder
   ) throws -> [Conflict] {
-    var choice = choice
     try choice.requireCollections(in: finder.cache.order.view.definition())
     let marks = open.values.filter(selection.includes).sorted { $0.rank < $1.rank }
-    let chosen = try marks.compactMap(finder.conflict).filter { try $0.state == .open && choice.takes($0) }
-    try choice.requireAllFound(isOpen: true)
-    return chosen
+    return try marks.compactMap(finder.conflict).filter { try $0.state == .open && choice.takes($0) }
   }
 
   /// A copy of the index that has examined the newest steps, as far as a number of reads goes.

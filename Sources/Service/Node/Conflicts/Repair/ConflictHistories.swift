@@ -93,9 +93,12 @@ struct ConflictHistories {
       let change = write.changes?.first { (try? $0.target()) == target }
       return RecordEffect(number, write, change, before: .null, after: .null)
     }
+    // A clock for each ignored entry would read their log again and again.
+    let lasts = Dictionary(writes.writes.prefix(writes.ignoredCount).map { ($0.node.key, $0.node) }) { $1 }
+    let clocks = try lasts.mapValues { try seen.clock(of: $0, after: step.before) }
     for (number, write) in writes.writes.prefix(writes.ignoredCount).enumerated() {
       for target in write.targets where keys[target] != nil {
-        let clock = try seen.clock(of: write.node, after: step.before)
+        let clock = clocks[write.node.key] ?? VectorClock()
         try append(attempt(number, on: target), isApplied: false, seeing: clock, to: target)
       }
     }

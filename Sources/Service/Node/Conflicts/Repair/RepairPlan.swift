@@ -55,6 +55,8 @@ package struct RepairPlan: Sendable {
   /// In the order in which to send them.
   package private(set) var requests: [(conflict: ConflictName, request: JSON)] = []
   package private(set) var left: [(conflict: ConflictName, reason: Reason)] = []
+  /// False if the node has yet to fetch a part of the history, which may have further conflicts.
+  package internal(set) var isComplete = true
 
   package init(dismissing conflicts: [Conflict]) throws { requests = try conflicts.map { (try $0.name, $0.dismissal) } }
 

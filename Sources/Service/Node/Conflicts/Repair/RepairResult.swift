@@ -1,24 +1,36 @@
+import Database
 package import JSON
 
 /// What has become of a ``RepairPlan``, as `registry-admin repair --json` and HTTP report it.
 package struct RepairResult: Sendable {
   package let plan: RepairPlan
   package let isDryRun: Bool
-  /// The node's reasons, by the numbers of the requests that have not taken effect.
-  package var failures: [Int: String] = [:]
+  /// The node's reasons, by the numbers of the requests whose conflicts stay open.
+  package private(set) var failures: [Int: String] = [:]
+  /// The numbers of the requests whose conflicts somebody else has ended first.
+  private var overtaken: Set<Int> = []
 
   package init(_ plan: RepairPlan, isDryRun: Bool) { (self.plan, self.isDryRun) = (plan, isDryRun) }
 
+  package mutating func note(refusal reason: String, of number: Int) {
+    if reason == WriteRefusal.conflictHasEnded.description {
+      overtaken.insert(number)
+    } else {
+      failures[number] = reason
+    }
+  }
+
+  /// The numbers of the requests that have ended their conflicts, or would.
+  package var ended: [Int] { plan.requests.indices.filter { failures[$0] == nil && !overtaken.contains($0) } }
+
   package var json: JSON {
-    let sent = plan.requests.enumerated().map { number, item in
-      JSON.object(
-        JSONObject(
-          item.conflict.members + [failures[number].map { ("reason", .string($0)) } ?? ("request", item.request)]))
+    func item(_ number: Int, _ member: (String, JSON)) -> JSON {
+      .object(JSONObject(plan.requests[number].conflict.members + [member]))
     }
     return [
-      "ended": .array(sent.indices.filter { failures[$0] == nil }.map { sent[$0] }),
-      "failed": .array(failures.keys.sorted().map { sent[$0] }), "left": .array(plan.leftJSON),
-      "dryRun": .bool(isDryRun),
+      "ended": .array(ended.map { item($0, ("request", plan.requests[$0].request)) }),
+      "failed": .array(failures.sorted { $0.key < $1.key }.map { item($0, ("reason", .string($1))) }),
+      "left": .array(plan.leftJSON), "complete": .bool(plan.isComplete), "dryRun": .bool(isDryRun),
     ]
   }
 }

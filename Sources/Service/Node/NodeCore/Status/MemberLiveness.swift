@@ -94,9 +94,9 @@ struct MemberLiveness {
 
   /// A writer that has left in the middle of its log is reported as silent instead.
   private func stalledDownload(_ name: (Fixed32) -> String) -> NodeWait? {
-    let log = status.logs.first {
-      $0.standstill != nil && $0.reachedLength < $0.knownLength && !$0.isFrozen
-        && status.live?.exhaustedLogs[$0.key] == nil
+    let log = status.logs.first { log in
+      log.standstill != nil && log.reachedLength < log.knownLength && !log.isFrozen
+        && !silent.contains { $0.key == log.key }
     }
     guard let log, let time = log.standstill else { return nil }
     let subject = log.role == "writer" ? "the log of \(name(log.key))" : "the view \(log.role ?? "")"

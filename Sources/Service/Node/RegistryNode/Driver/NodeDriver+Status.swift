@@ -75,9 +75,10 @@ extension NodeDriver {
   private var partingWaits: [NodeWait] {
     guard node.base.holdsLastCopy else { return [] }
     let text =
-      "another member has replaced the indexers with `recover-quorum`, but lacks signed writes that are compacted here, so this "
-      + "node stays with its own indexers. Keep this store, and let that member join again with an empty one"
-    return [NodeWait(.parted, text).asSentence]
+      "an operator: a member on which `recover-quorum` was run lacks signed writes that are compacted here, so this node stays "
+      + "with its own indexers. Keep this store. Once that member's log is indexed here, stop that member, and replace it with "
+      + "`registry-admin rotate`"
+    return [NodeWait(.parted, text)]
   }
 
   /// Why the node cannot vote, for its heartbeats; nil if it can.

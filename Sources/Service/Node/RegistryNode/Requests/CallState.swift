@@ -31,6 +31,8 @@ package final class CallState: @unchecked Sendable {
   var isAboutMembers = false
   /// Whether the call has stopped waiting for a quorum that cannot be reached, or has not answered in time.
   var hasGivenUpOnQuorum = false
+  /// Whether the call fails without a majority, and so waits for one longer than its consistency would.
+  var insistsOnQuorum = false
   /// Whether the call goes on when no majority answers in time, instead of failing.
   var continuesWithoutQuorum = false
   /// Whether the call has stored its write under an id, and waits for the outcome.

@@ -246,6 +246,7 @@ extension RegistryService {
   /// that is cut off, such a write could undo signed work that the site has not seen.
   func requireMajority(for state: CallState) throws {
     guard let quorum, !node.isOnlyIndexer, !quorum.hasConfirmed(state) else { return }
+    state.insistsOnQuorum = true
     guard !quorum.isLost, try dependsOnJavaScript || isConfirmed(state) else {
       throw RegistryFailure.refused(
         "Nothing was stored: a conflict can be repaired or dismissed only at a node that reaches a majority of the indexers",

@@ -49,7 +49,7 @@ final class WaitQueue {
       Rule(
         isOver: { $0.mayHaveBlocks($1.request) }, onWake: .run,
         deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: nil)
-    case .quorum where request.call.options.consistency == .current:
+    case .quorum where request.call.options.consistency == .current && request.call.state?.insistsOnQuorum != true:
       Rule(
         isOver: { $0.isConfirmedOrLate($1) }, pollTime: max(now, quorum.nextQuestionTime), onWake: .run,
         deadline: .max, onTimeout: .run, onShutdown: .fail(.stopping))
