@@ -21,13 +21,13 @@ struct ConflictHistories {
   /// Finds the conflicts that repairs name. A node's index forgets those that have ended.
   private let finder: ConflictFinder
   private var marks: [ConflictID: ConflictMark] = [:]
-  /// The last state that a put in the histories had seen, if that is before ``start``.
+  /// The last state that the writer of a value had seen, if that is before ``start``.
   private var neededPlace: UInt64?
 
   /// Nil if nothing of the order is stored from the conflicts on.
   static func read(for conflicts: [Conflict], _ cache: StepCache) throws -> Self? {
     var histories = try Self(of: conflicts, from: cache.order.lastPlace(seenByWritersOf: conflicts.map(\.mark)), cache)
-    // The put of a third site may rest on an even earlier state.
+    // A value from a third site may rest on an even earlier state.
     while let known = histories, let place = known.neededPlace {
       histories = try Self(of: conflicts, from: place, cache)
       if histories?.start.place == known.start.place { break }
@@ -78,7 +78,7 @@ struct ConflictHistories {
     func append(_ effect: RecordEffect, isApplied: Bool, seeing clock: VectorClock, to target: [UInt8]) throws {
       let repaired = try effect.write.repaired.flatMap { try mark($0, upTo: step.before.place) }
       let missesStart = !start.heads.allSatisfy(clock.includes)
-      if missesStart, neededPlace == nil, effect.isWhole {
+      if missesStart, neededPlace == nil, !effect.assigned.isEmpty {
         neededPlace = try cache.order.lastPlace(seenBy: clock, upTo: start)
       }
       let new = RecordHistory.Step(

@@ -36,7 +36,7 @@ final class RecordHistory {
     }
   }
 
-  /// The makers of a field as it is now.
+  /// The makers of a field at one step.
   struct Origin {
     fileprivate(set) var makers: [Int] = []
     /// The makers, with the lost writes in place of their repairs.
@@ -55,6 +55,7 @@ final class RecordHistory {
   private let first: JSON
   private var numbers: [ConflictMark.Write: Int] = [:]
   private var origins: [FieldPath: Origin] = [:]
+  private var lostByPuts: [ConflictID: [FieldPath: [Int]]] = [:]
 
   init(of collection: RecordCollection, from first: JSON) { (self.collection, self.first) = (collection, first) }
 
@@ -103,7 +104,7 @@ final class RecordHistory {
   }
 
   /// The makers of a field after a step, the newest first. A put that has passed on what its node had is no maker.
-  func makers(of path: FieldPath, after last: Int) -> [Int] {
+  private func makers(of path: FieldPath, after last: Int) -> [Int] {
     var (found, carrier) = ([Int](), Step?.none)
     for number in (0...last).reversed() {
       let step = steps[number]
@@ -131,10 +132,14 @@ final class RecordHistory {
   }
 
   func origin(of path: FieldPath) -> Origin {
-    if let known = origins[path] { return known }
-    var origin = Origin()
-    for number in makers(of: path, after: steps.count - 1) { add(number, at: path, to: &origin) }
+    let origin = origins[path] ?? origin(of: path, after: steps.count - 1)
     origins[path] = origin
+    return origin
+  }
+
+  func origin(of path: FieldPath, after last: Int) -> Origin {
+    var origin = Origin()
+    for number in makers(of: path, after: last) { add(number, at: path, to: &origin) }
     return origin
   }
 
@@ -152,7 +157,16 @@ final class RecordHistory {
     else { return [] }
     let lost = steps[loser].effect
     guard lost.changed.touches(path) || lost.isWhole && steps[winner].effect.isWhole else { return [] }
-    return lost.isWhole ? makers(of: path, after: loser).filter { !steps[winner].saw(steps[$0]) } : [loser]
+    guard lost.isWhole else { return [loser] }
+    if let known = lostByPuts[mark.id]?[path] { return known }
+    // The winner may have seen a maker only as a lost write, which the lost put has carried back since.
+    let kept = origin(of: path, after: winner)
+    let contents = kept.contents.union(kept.makers)
+    let found = makers(of: path, after: loser).filter { maker in
+      !steps[winner].saw(steps[maker]) || !contents.contains(maker) && kept.setter.map { knows($0, of: maker) } != true
+    }
+    lostByPuts[mark.id, default: [:]][path] = found
+    return found
   }
 
   /// Whether the value of one step takes another step into account. A repair stands for the write that it brings back.

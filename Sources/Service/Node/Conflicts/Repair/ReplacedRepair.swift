@@ -65,6 +65,11 @@ struct ReplacedRepair {
     var (request, restored) = (JSONObject(), [FieldPath]())
     for path in lostPaths {
       let makers = history.lostMakers(of: path, in: mark)
+      // If a value rests on a state before the history, nothing tells which makers it has.
+      let setter = lost.isWhole ? history.origin(of: path, after: winner).setter.map { [$0] } ?? [] : []
+      if (makers + setter).contains(where: { history.steps[$0].missesStart && !history.steps[$0].adds(to: path) }) {
+        throw Reason.missingHistory
+      }
       guard !makers.isEmpty, let field = path.first?.text else { continue }
       if makers.contains(where: { history.steps[$0].isRepair }) { throw Reason.lostRepair }
       if makers.allSatisfy({ history.steps[$0].adds(to: path) }) {
@@ -130,7 +135,6 @@ struct ReplacedRepair {
 
   /// A lost value may replace the winner's value, and work that the lost write had seen, but nothing else.
   private func requireNoOtherWork(at path: FieldPath, than makers: [Int]) throws {
-    if makers.contains(where: { history.steps[$0].missesStart }) { throw Reason.missingHistory }
     if makers.contains(where: { history.steps[$0].found != .none && history.mayCarryRefusal($0, at: path) }) {
       throw Reason.unknownOutcome
     }
