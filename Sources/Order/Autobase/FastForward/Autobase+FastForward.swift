@@ -29,6 +29,8 @@ struct FastForwardState {
   /// What the last survey has lacked, and the lengths at which it reads other cores.
   var needs = NeededBlocks()
   var lengths: [Fixed32: UInt64] = [:]
+  /// When to take new heads instead, since peers may have compacted the blocks of those lengths.
+  var lengthsEnd: UInt64 = 0
   var checkpoint: Fixed32?
   /// Whether a new base holds back the founder's long log, since it is about to skip it.
   var isSeeking = false
@@ -180,6 +182,9 @@ extension Autobase {
         || now >= (state.surveyed?.time ?? 0) + FastForwardState.surveyMilliseconds
     else { return nil }
     try refreshIfStale()
+    if state.lengths.isEmpty || now >= state.lengthsEnd {
+      (state.lengths, state.lengthsEnd) = ([:], now + 2 * FastForward.patienceMilliseconds)
+    }
     let survey = try storage.read { try Survey(self, lengths: state.lengths) }
     try whereabouts.store(survey.chain)
     try whereabouts.setCheckpoint(survey.checkpoint)

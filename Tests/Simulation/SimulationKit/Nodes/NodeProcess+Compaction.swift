@@ -1,6 +1,7 @@
 import Autobase
 import ByteCoding
 import Conflicts
+import Hypercore
 import NodeAdmin
 import RegistryNode
 
@@ -11,7 +12,11 @@ extension NodeProcess {
   ///
   /// - Parameter isForced: false to stop before the history that conflicts and members still need, as the schedule does.
   func compaction(keeping changeCount: UInt64, isForced: Bool) throws -> Compaction? {
-    guard !isForced else { return try Compaction(node, keeping: changeCount) }
+    guard !isForced else {
+      let plan = try Compaction(node, keeping: changeCount)
+      owner.world.forcedCut = max(owner.world.forcedCut, plan?.cut.start ?? 0)
+      return plan
+    }
     // The command waits for a new heartbeat of each member.
     let heard = owner.world.running.filter { !$0.isPaused && owner.world.network.reaches($0.index, owner.index) }
     func isUp(_ key: Fixed32) -> Bool {

@@ -88,6 +88,7 @@ final class SimulatedNode {
   }
 
   var isRunning: Bool { process != nil }
+  var isCutOff: Bool { world.nodes.allSatisfy { $0 === self || !world.network.reaches($0.index, index) } }
   /// The time that the machine's clock shows.
   var milliseconds: UInt64 { clock.milliseconds(at: max(world.scheduler.now, disk.time)) }
 

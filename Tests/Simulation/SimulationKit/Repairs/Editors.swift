@@ -49,8 +49,8 @@ final class Editors {
   private func writeText(in row: Int64, isPut: Bool, at process: NodeProcess) throws {
     // A node with a majority shows only signed states to a caller with the default settings.
     let view = try process.node.base.view(RegistryView.name)
-    let isAlone = world.nodes.count { world.network.reaches($0.index, process.owner.index) } == 1
-    guard writesTexts, isAlone || view.signedLength == view.length, let read = process.row(row)?.object else { return }
+    guard writesTexts, process.owner.isCutOff || view.signedLength == view.length, let read = process.row(row)?.object
+    else { return }
     textCount += 1
     let text = JSON.string("t\(textCount)")
     var record = isPut ? read : JSONObject([("id", .integer(row))])

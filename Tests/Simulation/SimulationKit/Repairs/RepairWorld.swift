@@ -73,14 +73,16 @@ package final class RepairWorld {
     }
     let (before, first) = try visit(node) { [unowned self] in (rows(at: $0), try plan($0)) }
     for (conflict, request) in first.requests { world.note("\(conflict.id) gets \(request)") }
-    let failures = try send(first.requests.map(\.request), at: node)
     // Somebody may send printed requests at a node that is cut off.
-    guard fresh.allSatisfy({ (try? $0.get()) != nil }) else {
+    guard !node.isCutOff else {
+      let failures = try send(first.requests.map(\.request), at: node)
       guard failures.count == first.requests.count else {
         throw Violation("\(node.name) has repaired without a majority")
       }
       return counts["without-majority", default: 0] += failures.count
     }
+    guard fresh.allSatisfy({ (try? $0.get()) != nil }) else { return }
+    let failures = try send(first.requests.map(\.request), at: node)
     counts["repaired", default: 0] += first.requests.count - failures.count
     for (_, reason) in first.left { counts[reason.rawValue, default: 0] += 1 }
     // Only a sale meanwhile can take the stock that a named sale needs.

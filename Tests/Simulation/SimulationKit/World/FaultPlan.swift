@@ -1,7 +1,9 @@
+import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
 import NodeAdmin
+import Registry
 import RegistryNode
 import TestSupport
 
@@ -261,7 +263,9 @@ final class FaultPlan {
     let left = Array(all.shuffled(using: &generator).prefix(Int(random(1..<UInt64(all.count / 2 + 1)))))
     let gone = all.filter { node in !left.contains { $0 === node } }
     let names = gone.map(\.name).joined(separator: ", ")
-    if random(0..<3) == 0 {
+    // Nodes that have compacted what the survivor lacks could never join its side (docs/reference/recovery.md).
+    let known = try left[0].process?.node.base.view(RegistryView.name).signedLength ?? 0
+    if random(0..<3) == 0, known >= world.forcedCut {
       world.note("\(names) are taken for lost")
       divide { node in gone.contains { $0 === node } }
     } else {

@@ -29,6 +29,8 @@ public final class World {
   private(set) var baseKey: Fixed32?
   /// The database of a ``SteadyWorld`` or a ``RepairWorld``; nil for the registry.
   var definition: Definition?
+  /// The greatest length of the view before which a compaction was forced.
+  var forcedCut: UInt64 = 0
   /// The index of a node that takes no turns.
   var nonParticipant: Int?
   /// The index of a node that has only the reference's rules: see ``MixedWorld``.
