@@ -60,8 +60,7 @@ extension RegistryAdmin: ToolHelp {
     See what a partition has lost, and bring it back:
       registry-admin repair --dry-run
       registry-admin repair
-    Carry out one refused write, and give up the rest:
-      registry-admin repair --id 3fa9c1d2
+    Give up the writes that are left:
       registry-admin repair --dismiss
     """,
     "fetch-programs": """
