@@ -144,7 +144,7 @@ import Testing
     #expect(earlier.knows(keys[0], RegistryOperation.removeWriter(WriterKey(keys[0])).id))
     #expect(!earlier.knows(keys[0], RegistryOperation.deleteEntry(EntryName("a")).id), "it came later")
     #expect(
-      RegistryOperation.ids.max() == DatabaseOperation.Common.resolve.rawValue,
+      RegistryOperation.ids.max() == DatabaseOperation.Common.forgetRefusals.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }
