@@ -295,7 +295,8 @@ def known_writes(is_registry):
         if web("a", "POST", f"/calls/{method}", {}, token="read").status == 403:
             found |= {f"rpc-call {method}", f"POST /calls/{method}"}
     for path in listed("GET", "/none") + ["/entry/NAME"] * is_registry:
-        if path != "/calls/METHOD":
+        # A repair needs a conflict, and is refused at a node that is behind: see registry-admin/repair.txt.
+        if path not in ("/calls/METHOD", "/status/conflicts/repair"):
             found |= {f"{verb} {path}" for verb in web("a", "OPTIONS", path).allowed.split(", ")
                       if verb in ("PUT", "POST", "DELETE", "PATCH")}
     if is_registry:
