@@ -104,13 +104,21 @@ public final class Acknowledger {
     }
     // An answer that is known to be missing is due without a further delay.
     guard timer.due(now: now) == .answer else { return isAppended }
-    var isAnswered = false
-    defer {
-      observe(now)
-      timer.didAcknowledge(now: now, indexers: base.activeIndexerCount, isAnswered: isAnswered, using: &generator)
+    do {
+      let isAnswered = try answer(now)
+      endCheck(isAnswered: isAnswered, now)
+      return isAppended || isAnswered
+    } catch {
+      // A vote can make the base apply entries again. The caller then asks its program and repeats this call, and the
+      // program's answers serve only that repetition. So the vote must stay due.
+      if !(error is ApplyPending) { endCheck(isAnswered: false, now) }
+      throw error
     }
-    isAnswered = try answer(now)
-    return isAppended || isAnswered
+  }
+
+  private func endCheck(isAnswered: Bool, _ now: UInt64) {
+    observe(now)
+    timer.didAcknowledge(now: now, indexers: base.activeIndexerCount, isAnswered: isAnswered, using: &generator)
   }
 
   /// Votes if the rules ask for it, or if too many checks in a row have found values open and no vote missing.
@@ -125,9 +133,10 @@ public final class Acknowledger {
     guard silence.openValues > 0, base.isIndexer else { return false }
     silence.checkCount += 1
     guard silence.checkCount > silence.limit else { return false }
+    let hasVoted = try base.acknowledge(isStalled: true)
     silence.checkCount = 0
     silence.limit = min(silence.limit * 2, Silence.lastLimit)
-    return try base.acknowledge(isStalled: true)
+    return hasVoted
   }
 
   /// Tells the timer what has changed in the base, and what a check would find.

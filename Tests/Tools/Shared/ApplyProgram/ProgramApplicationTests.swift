@@ -119,6 +119,44 @@ private final class Member {
 }
 
 @Suite struct ProgramApplicationTests {
+  /// The vote that makes a new indexer final has the base apply that indexer's value again, so the program must be asked.
+  @Test func anIndexerVotesAlthoughItsVoteNeedsTheProgram() throws {
+    // With the lower key, the newcomer's value comes before the founder's vote, until that vote is final.
+    let numbers = try [0, 2].sorted { try Member($0, base: nil).key < Member($1, base: nil).key }
+    let founder = try Member(numbers[1], base: nil)
+    let (voter, newcomer) = try (Member(1, base: founder.key), Member(numbers[0], base: founder.key))
+    func take(_ member: Member, from other: Member) throws {
+      member.receive(from: other, keys: [founder.key, voter.key, newcomer.key], count: .max)
+      try member.advance()
+    }
+    for added in [voter, newcomer] {
+      try founder.append([[Rule.add] + added.key.bytes])
+      for _ in 0..<6 {
+        for (member, other) in [(voter, founder), (founder, voter)] {
+          try take(member, from: other)
+          try member.acknowledge()
+        }
+      }
+    }
+    try take(newcomer, from: founder)
+    for write in [newcomer.acknowledge, { try newcomer.append([[1]]) }] {
+      try write()
+      try take(founder, from: newcomer)
+      try founder.application.perform(founder.base) { _ = try founder.base.appendAck() }
+    }
+    try take(voter, from: founder)
+
+    let acknowledger = Acknowledger(voter.base, generator: SeededGenerator(seed: 1))
+    let callCount = voter.answerer.callCount
+    try acknowledger.update(now: 0)
+    try voter.application.perform(voter.base) {
+      try acknowledger.update(now: 0)
+      try acknowledger.run(now: 0)
+    }
+    #expect(voter.answerer.callCount > callCount)
+    #expect(voter.base.activeIndexerCount == 3)
+  }
+
   /// Members that write, connect and disconnect at random, each with its own program, all reach the same views. These
   /// equal the views of a node without a program, and every program always knows its views.
   @Test(arguments: 1...6 as ClosedRange<UInt64>) func programsBuildTheSameViewsAsAnApplication(seed: UInt64) throws {
