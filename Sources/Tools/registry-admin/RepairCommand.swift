@@ -44,14 +44,17 @@ struct RepairCommand: ParsableCommand {
     let node = try RepairNode(
       directory: location.resolve().path,
       timeoutMilliseconds: UInt64(Settings.timeoutMilliseconds(timeout, default: 30_000)))
-    let (plan, output) = (try node.plan(choice, dismisses: dismisses), Output.standard())
+    var plan = try node.plan(choice, dismisses: dismisses)
+    let output = Output.standard()
     let verb = dismisses ? "dismiss" : "repair"
     let asks = confirmation.isNeeded && !isDryRun && !plan.requests.isEmpty
     if !isJSON || asks { try show(plan, verb, to: output) }
     if asks {
       try confirmation.ask("\(verb) \(counted(plan.requests.count, "conflict"))", otherwise: "nothing was changed")
-      let requests = try node.plan(choice, dismisses: dismisses).requests.map(\.request)
-      guard Set(plan.requests.map(\.request)).isSubset(of: requests) else {
+      // The requests compare values, which callers may have changed while the person was reading.
+      let shown = lines(ofRequestsIn: plan)
+      plan = try node.plan(choice, dismisses: dismisses)
+      guard lines(ofRequestsIn: plan) == shown else {
         throw ToolError(
           .temporary, "nothing was changed, because the records have changed meanwhile", hint: "run the command again")
       }
@@ -63,19 +66,24 @@ struct RepairCommand: ParsableCommand {
   }
 
   private func show(_ plan: RepairPlan, _ verb: String, to output: Output) throws {
-    func line(_ conflict: ConflictName, _ detail: String = "") throws {
-      try output.line("  \("\(conflict.id)".prefix(12))  \(DisplayText.code(conflict.subject))\(detail)")
-    }
     if !plan.requests.isEmpty { try output.line("To \(verb):") }
-    for (conflict, request) in plan.requests {
-      let changes = dismisses ? [] : request["changes"]?.array ?? []
-      try line(conflict, changes.map { "  " + Self.text(of: $0, in: conflict) }.joined(separator: ";"))
-    }
+    for line in lines(ofRequestsIn: plan) { try output.line(line) }
     for (reason, conflicts) in plan.leftByReason {
       try output.line("Left to you, because \(QuotedCommand.aimingAll(in: reason.text, at: .here)):")
-      for conflict in conflicts { try line(conflict) }
+      for conflict in conflicts { try output.line(Self.line(of: conflict)) }
     }
     try output.flush()
+  }
+
+  private func lines(ofRequestsIn plan: RepairPlan) -> [String] {
+    plan.requests.map { conflict, request in
+      let changes = dismisses ? [] : request["changes"]?.array ?? []
+      return Self.line(of: conflict) + changes.map { "  " + Self.text(of: $0, in: conflict) }.joined(separator: ";")
+    }
+  }
+
+  private static func line(of conflict: ConflictName) -> String {
+    "  \("\(conflict.id)".prefix(12))  \(DisplayText.code(conflict.subject))"
   }
 
   /// A change without its conditions, which only guard against other writes.
@@ -83,10 +91,11 @@ struct RepairCommand: ParsableCommand {
     guard let (kind, collection) = change.object?.first(where: { Change.Kind(rawValue: $0.0) != nil }) else {
       return ""
     }
-    let fields = (change["record"] ?? change["key"])?.object?.compactMap { name, value -> (String, JSON)? in
+    let record = conflict.withDatesAsText(change["record"] ?? change["key"] ?? .null, of: collection.string ?? "")
+    let fields = record.object?.compactMap { name, value -> (String, JSON)? in
       guard PatchSection(rawValue: name) != .conditions, conflict.record?.key[name] == .none else { return nil }
-      guard kind == "patch", value["eq"] != .none, value["add"] == .none else { return (name, value) }
-      return value["set"].map { (name, $0) }
+      guard kind == "patch", value["eq"] != .none else { return (name, value) }
+      return value["add"].map { (name, ["add": $0]) } ?? value["set"].map { (name, $0) }
     }
     let text = RecordText(.object(JSONObject(fields ?? [])), keyPaths: [], keepsNulls: kind == "patch").fieldsText(
       .whole)

@@ -26,6 +26,8 @@ package struct PatchStep: Sendable {
 
 extension RecordCollection {
   var members: [FieldDefinition] { types.structure(type)?.fields ?? [] }
+  /// The names of the record's own fields, without those of nested structs.
+  package var memberNames: [String] { members.map(\.name) }
 
   /// Whether a step of an `edit` can be done with a field. Members ignore an operation with another one.
   func allows(_ action: PatchStep.Action, at position: Int) -> Bool {

@@ -51,7 +51,7 @@ package struct Conflict {
       let change = changes.count == 1 ? changes.first : nil
       return ConflictName(
         id: mark.id, record: try change.map { ($0.collection.name, try $0.collection.keyJSON($0.value)) },
-        operation: definition.shown(write.message)?.name ?? "write")
+        operation: definition.shown(write.message)?.name ?? "write", definition: definition)
     }
   }
 

@@ -45,6 +45,7 @@ package final class RepairWorld {
       world.network.divide(layout)
       world.note("the parts are \(layout.sorted { $0.key < $1.key })")
       try pass(seconds: 25..<40)
+      if layout.count == 1, below(4) == 0 { try repairWhileSiteReturns() }
       if below(2) == 0 { try repair(at: world.nodes[below(3)], namesAll: below(3) == 0) }
       if below(3) == 0 { try dismiss(at: world.nodes[below(3)]) }
       for node in world.nodes where below(2) == 0 { try compact(node) }
@@ -65,35 +66,65 @@ package final class RepairWorld {
   private func repair(at node: SimulatedNode, namesAll: Bool) throws {
     editors.writesTexts = false
     defer { editors.writesTexts = true }
-    let fresh = try ask([(CallOptions(.fresh).method("status"), []), (RegistryMethod.waitSigned, [])], at: node)
-    func plan(_ process: NodeProcess) throws -> RepairPlan {
+    let isFresh = try makeFreshRead(at: node)
+    let before = try visit(node) { [unowned self] in rows(at: $0) }
+    // Somebody may send printed requests at a node that is cut off.
+    guard !node.isCutOff else {
+      let requests = try plan(at: node, namesAll: namesAll).requests.map(\.request)
+      guard try send(requests, at: node).count == requests.count else {
+        throw Violation("\(node.name) has repaired without a majority")
+      }
+      return counts["without-majority", default: 0] += requests.count
+    }
+    guard isFresh else { return }
+    // The first sum that a caller adds to a row can spoil a plan. The next plan allows for further sums.
+    for attempt in 0...Ledger.rows.count {
+      let plan = try plan(at: node, namesAll: namesAll)
+      let failures = try send(plan.requests.map(\.request), at: node)
+      counts["repaired", default: 0] += plan.requests.count - failures.count
+      // A sale meanwhile can take the stock that a named sale needs.
+      guard let failure = failures.first, !namesAll else {
+        for (_, reason) in plan.left { counts[reason.rawValue, default: 0] += 1 }
+        break
+      }
+      guard attempt < Ledger.rows.count else { throw Violation("a planned request has failed: \(failure)") }
+      counts["planned-again", default: 0] += 1
+    }
+    try visit(node) { [unowned self] process in
+      try editors.ledger.checkRepair(
+        from: before, to: rows(at: process), refused: namesAll ? [] : refusedSums(at: process))
+    }
+    if !namesAll, let again = try plan(at: node, namesAll: false).requests.first {
+      throw Violation("a second plan has \(again.request)")
+    }
+  }
+
+  /// The site that was cut off delivers its writes between the plan and the signatures of the requests.
+  private func repairWhileSiteReturns() throws {
+    guard let node = world.nodes.filter({ !$0.isCutOff }).randomElement(using: &generator), try makeFreshRead(at: node)
+    else { return }
+    let requests = try plan(at: node, namesAll: false).requests.map(\.request)
+    world.network.divide([:])
+    try pass(seconds: 0..<20)
+    counts["overtaken", default: 0] += try send(requests, at: node).count
+    try pass(seconds: 25..<26)
+    try visit(node) { [unowned self] in try editors.ledger.checkNoSumTwice(in: rows(at: $0)) }
+  }
+
+  private func makeFreshRead(at node: SimulatedNode) throws -> Bool {
+    try ask([(CallOptions(.fresh).method("status"), []), (RegistryMethod.waitSigned, [])], at: node).allSatisfy {
+      (try? $0.get()) != nil
+    }
+  }
+
+  private func plan(at node: SimulatedNode, namesAll: Bool) throws -> RepairPlan {
+    let plan = try visit(node) { [unowned self] process in
       let open = try conflicts(at: process).filter { $0["state"] == "open" }.compactMap { $0["id"]?.string }
       return try ConflictIndex().plan(
         in: process.signedOrder(), ConflictChoice(ids: namesAll ? open : []), dismisses: false)
     }
-    let (before, first) = try visit(node) { [unowned self] in (rows(at: $0), try plan($0)) }
-    for (conflict, request) in first.requests { world.note("\(conflict.id) gets \(request)") }
-    // Somebody may send printed requests at a node that is cut off.
-    guard !node.isCutOff else {
-      let failures = try send(first.requests.map(\.request), at: node)
-      guard failures.count == first.requests.count else {
-        throw Violation("\(node.name) has repaired without a majority")
-      }
-      return counts["without-majority", default: 0] += failures.count
-    }
-    guard fresh.allSatisfy({ (try? $0.get()) != nil }) else { return }
-    let failures = try send(first.requests.map(\.request), at: node)
-    counts["repaired", default: 0] += first.requests.count - failures.count
-    for (_, reason) in first.left { counts[reason.rawValue, default: 0] += 1 }
-    // Only a sale meanwhile can take the stock that a named sale needs.
-    if let failure = failures.first, !namesAll { throw Violation("a planned request has failed: \(failure)") }
-    try visit(node) { [unowned self] process in
-      try editors.ledger.checkRepair(
-        from: before, to: rows(at: process), refused: namesAll ? [] : refusedSums(at: process))
-      if !namesAll, let again = try plan(process).requests.first {
-        throw Violation("a second plan has \(again.request)")
-      }
-    }
+    for (conflict, request) in plan.requests { world.note("\(conflict.id) gets \(request)") }
+    return plan
   }
 
   /// Open conflicts hold the compactions back.

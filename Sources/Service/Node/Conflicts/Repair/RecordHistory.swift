@@ -52,6 +52,8 @@ final class RecordHistory {
   /// The steps that create or delete the record, and those that the order has not applied.
   private(set) var lifeEvents: [Int] = []
   private(set) var refusals: [Int] = []
+  /// The paths that callers have changed with sums since the conflicts, such as a counter and the time of its last change.
+  private(set) var busyPaths: Set<FieldPath> = []
   private let first: JSON
   private var numbers: [ConflictMark.Write: Int] = [:]
   private var origins: [FieldPath: Origin] = [:]
@@ -66,6 +68,7 @@ final class RecordHistory {
   ///   - isLate: whether the step comes after all conflicts.
   func append(_ new: Step, as write: ConflictMark.Write?, isConcurrent: Bool = false, isLate: Bool = false) throws {
     var step = new
+    if isLate, !step.isRepair, !step.effect.summed.isEmpty { busyPaths.formUnion(step.effect.changed) }
     if isLate, steps.count > Self.exactCount, let last = steps.last, last.effect.changed == step.effect.changed,
       [last, step].allSatisfy({ !$0.isRepair && $0.refusal == nil && $0.effect.changed.allSatisfy($0.adds) })
     {

@@ -79,8 +79,8 @@ struct ReplacedRepair {
         restored.append(path)
       }
       // A field that has the lost change may owe it to an earlier request, which the order can still refuse.
-      if request[field] == .none {
-        request.put(now[field] ?? .null, at: [PatchSection.conditions.rawValue, field, "eq"])
+      for name in request[field] == .none ? [field] : fieldsGuarding(sumIn: field) {
+        request.put(now[name] ?? .null, at: [PatchSection.conditions.rawValue, name, "eq"])
       }
     }
     func copying(isWhole: Bool) -> JSON {
@@ -99,6 +99,16 @@ struct ReplacedRepair {
     // A patch that changes nothing only ends the conflict.
     if members.object?.isEmpty == true { request[PatchSection.merge.rawValue] = [:] }
     do { return try collection.patch(.object(request)) } catch { throw Reason.doesNotFit }
+  }
+
+  /// The fields that must be as planned when a sum is added, since a further site may deliver a put that carries the sum.
+  /// Such a put changes the sum's field. While callers keep adding to that field, only the rest of the record can show the put.
+  private func fieldsGuarding(sumIn field: String) -> [String] {
+    func isBusy(_ name: String) -> Bool { history.busyPaths.contains { $0.first == ExactText(name) } }
+    guard isBusy(field) else { return [field] }
+    return collection.memberNames.filter { name in
+      !isBusy(name) && !collection.key.contains { $0.path.isExactly(name) }
+    }
   }
 
   private func isWinners(_ step: Int) -> Bool { step <= winner && history.steps[winner].saw(history.steps[step]) }
