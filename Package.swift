@@ -256,6 +256,7 @@ let package = Package(
     library(
       "Tools/Shared/NodeToolKit",
       ["Pipelines", "NodeServer", "NodeAdmin", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
+    library("Tools/Shared/ServerToolKit", ["NodeToolKit", "ModelToolKit", "RegistryHTTP"]),
     tool(
       "hc-log",
       [
@@ -278,7 +279,7 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
-        "ModelToolKit", "NodeToolKit", "Backups", "SchemaToolKit", "RegistryHTTP",
+        "ModelToolKit", "ServerToolKit", "Backups", "SchemaToolKit",
       ]),
     tool(
       "ab-linearize",
@@ -300,7 +301,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
-        "RegistryToolKit", "TransportToolKit", "NodeToolKit", "ModelToolKit", "NodeHTTP", logging, deque,
+        "RegistryToolKit", "TransportToolKit", "ServerToolKit", "NodeHTTP", logging, deque,
       ]),
     tool(
       "rpc-call",

@@ -1,3 +1,4 @@
+import NodeToolKit
 import ToolKit
 
 extension AbLinearize: ToolHelp {
@@ -73,7 +74,7 @@ extension AbLinearize: ToolHelp {
       "Choosing the logs":
         "--store --input --stdin --archive --namespace --base --indexer --freeze --encryption-key --sync",
       "Building views with a program": "--apply --view --apply-timeout --check-deterministic",
-      "Running as a service": "--ready-fd --ack-interval --ack-threshold --write-delay",
+      "Running as a service": "--ready-fd --without " + NodeSetting.names(in: .tuning),
     ]
   }
 }

@@ -1,3 +1,4 @@
+import NodeToolKit
 import ToolKit
 
 extension HcLog: ToolHelp {
@@ -95,10 +96,9 @@ extension HcLog: ToolHelp {
         "Options": "--listen --connect --live --download --allow --timeout",
         "Connections": "--dht --dht-port --identity --ephemeral --stdio --initiator",
         "Store and output": "--store --sync --json --hex --ready-fd",
-        "As a stage of a node":
-          "--base --name --drives --keep --share --advertise --cluster --cluster-secret --max-connections --verbose",
-        "Backups and history of a node": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
-        "Access control of a node": "--rights --allow-write --admin --open-write",
+        "Backups and history of a node": NodeSetting.names(in: .backups),
+        "Access control of a node": "--rights " + NodeSetting.names(in: .access),
+        "As a stage of a node": "--base " + NodeSetting.names(in: .common, .files, .cluster, .tuning, .service),
       ]
     default:
       [

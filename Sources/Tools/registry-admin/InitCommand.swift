@@ -17,11 +17,6 @@ struct InitCommand: ParsableCommand {
       "With --cluster: listen on this HOST:PORT while waiting for the other nodes.", valueName: "address"))
   var listen: [ListenAddress] = []
 
-  @Option(
-    help: ArgumentHelp(
-      "The option for strangers, such as --open-write, with which the node's stages will run.", visibility: .hidden))
-  var optionForStrangers: String?
-
   func validate() throws {
     if !listen.isEmpty, !founding.cluster.isGiven {
       throw ValidationError(
@@ -32,7 +27,7 @@ struct InitCommand: ParsableCommand {
 
   func run() throws {
     let setup = Setup(
-      location: location, options: options, founding: founding, listen: listen, optionForStrangers: optionForStrangers)
+      location: location, options: options, founding: founding, listen: listen)
     try setup.perform()
   }
 }

@@ -14,19 +14,17 @@ extension RPCServe: ToolHelp {
 
   static func optionGroups(of verb: String) -> KeyValuePairs<String, String> {
     [
-      "Common options": "--store --listen --http --drives --rights --name",
-      "Access": "--allow-write --admin --open-write --write-log",
-      "Cluster": "--cluster --cluster-secret --peer --advertise --dht --dht-port --share",
-      "Model files": "--keep --trash --http-uploads",
-      "Backups and history": "--backup --backup-secrets --keep-backups --keep-history --drop-hashes",
-      "HTTPS": "--https --tls-certificate --tls-key",
-      "HTTP and HTTPS":
-        "--http-read --http-tokens --http-url --http-origin --http-app-origin --http-connections --http-group --http-mode",
-      "Mirroring another hub":
-        "--upstream --upstream-allow --upstream-token --upstream-refresh --upstream-keep --upstream-redirect",
-      "Shell commands as methods": "--exec --exec-lines --jobs --key-file",
-      "Running as a service": "--check --verbose --json --ready-fd --calls-only",
-      "Tuning": "--sync --timeout --max-connections --ack-interval --ack-threshold --write-delay",
+      "Common options": "--store " + NodeSetting.names(in: .common),
+      "Access": NodeSetting.names(in: .access),
+      "Cluster": NodeSetting.names(in: .cluster),
+      "Model files": NodeSetting.names(in: .files),
+      "Backups and history": NodeSetting.names(in: .backups),
+      "HTTPS": NodeSetting.names(in: .https),
+      "HTTP and HTTPS": NodeSetting.names(in: .http),
+      "Mirroring another hub": NodeSetting.names(in: .upstream),
+      "Shell commands as methods": NodeSetting.names(in: .commands) + " --key-file",
+      "Running as a service": "--check \(NodeSetting.names(in: .service)) --json --ready-fd --calls-only",
+      "Tuning": NodeSetting.names(in: .tuning),
     ]
   }
 }

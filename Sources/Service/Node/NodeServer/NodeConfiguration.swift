@@ -20,8 +20,6 @@ package struct NodeConfiguration {
   /// Applies log entries in place of the database's rule.
   package var application: (any Application)?
   package var jobs: (any ScheduledJobs)?
-  /// Finds the problems that only the program around the node can know, given the node and the folder of its store.
-  package var problems: @Sendable (RegistryNode, String) -> [NodeWait] = { _, _ in [] }
 
   /// Where to listen. Nil means the default address, or a free port if that is taken; named addresses have no fallback.
   package var addresses: [TransportAddress]? = []

@@ -153,8 +153,8 @@ package final class NodeServer: @unchecked Sendable {
     let relay = (host?.stage == .peers ? host?.relay : nil).map { socket in
       RPCRelay(
         to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
-        onMiss: { [reporter, directory = host?.directory ?? ""] in
-          let absence = QuotedCommand.aimingAll(in: NodeStage.calls.absence(in: directory), at: .here)
+        onMiss: { [reporter] in
+          let absence = QuotedCommand.aimingAll(in: NodeStage.calls.absence(), at: .here)
           reporter.refused("calls are refused, because they need \(absence)", .call)
         })
     }

@@ -23,10 +23,13 @@ package enum StoredData {
     "reserve", "jobs", "scrub", "notify", "audit", "audit.gap",
     "conflicts", "conflict-index", "conflict-alarm", "last-backup", "backup.note", "backup-folders", "upstream.note",
     "upstream.full",
-    "node.lock", "node.protections", "node.new", "node.tentative", "node.refused", repositoryMarker,
+    "node.lock", "node.protections", "node.new", "node.created", "node.copied", "node.tentative", "node.refused",
+    repositoryMarker,
     "damage",
   ]
-  private static let entryPrefixes = [databaseName, "damaged-", "node.log", "node.options", "node.last-run"]
+  private static let entryPrefixes = [
+    databaseName, "damaged-", "node.log", "node.options", "node.run", "node.last-run",
+  ]
 
   /// The data folder whose presence a file proves, if any.
   package static func folder(shownBy path: [String], content: KnownSecret.Content) throws -> [String]? {

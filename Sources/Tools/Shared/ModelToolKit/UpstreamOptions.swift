@@ -21,6 +21,12 @@ package struct UpstreamOptions: ParsableArguments {
 
   package init() {}
 
+  package init(address: String?, tokenFile: String?, neighbours: [String]) {
+    self.address = address
+    self.tokenFile = tokenFile
+    self.neighbours = neighbours
+  }
+
   package func validate() throws {
     for (name, isGiven) in [("--upstream-token", tokenFile != nil), ("--upstream-redirect", !neighbours.isEmpty)]
     where isGiven && address == nil { throw ValidationError("\(name) needs --upstream") }

@@ -25,12 +25,12 @@ package struct ClusterOptions: ParsableArguments {
 
   package init() {}
 
-  package var isGiven: Bool { !lists.isEmpty }
-
-  /// These options, for the command line of another tool.
-  package var arguments: [String] {
-    lists.map { "--cluster=\($0)" } + (secretFile.map { ["--cluster-secret=\($0)"] } ?? [])
+  init(lists: [String], secretFile: String?) {
+    self.lists = lists
+    self.secretFile = secretFile
   }
+
+  package var isGiven: Bool { !lists.isEmpty }
 
   package func validate() throws {
     guard isGiven == (secretFile != nil) else {

@@ -18,12 +18,20 @@ package struct Daemon {
   package var dht: (nodes: DHTNodes, port: UInt16?) = (.none, nil)
   package var sideServer: ((TransportLoop) throws -> NodeServer.AuxiliaryServer)?
 
+  private let options: RunOptions
   private let reporter: Reporter
   private let termination: Int32
   private let statusRequests: Int32
 
   /// Begins to catch signals. Do this before the store is opened.
-  package init(_ reporter: Reporter) throws {
+  package init(_ run: RunOptions, _ reporter: Reporter) throws {
+    try run.refuseForeignOptions()
+    // The other options are for the step that sets the store up.
+    let inherited = run.inherited.filter { $0.setting.isTaken(by: run.stage) }
+    if !inherited.isEmpty {
+      reporter.notice("using the saved options \(inherited.textWithoutCommands)", event: "options")
+    }
+    options = run
     self.reporter = reporter
     termination = try Signals.catchTermination()
     Signals.outliveTerminal()
@@ -51,6 +59,8 @@ package struct Daemon {
     ready: () -> Void
   ) throws {
     if configuration.driver.sharesDrives { Heap.reusesLargeBuffers() }
+    // From the server's start on, only its thread may use the store. A node that cannot read its privacy lets no stranger in.
+    let isPrivate = (try? host?.node.privacy().isPrivate) ?? true
     let loop = try TransportLoop.forTool()
     if dht.nodes.isChosen { try loop.serve(in: dht.nodes, port: dht.port) }
     var configuration = configuration
@@ -60,10 +70,7 @@ package struct Daemon {
     }
     LogTime.begin()
     let unfinished = server.serve(until: termination, statusRequests: statusRequests) {
-      if let host {
-        NodeRecord(directory: host.directory)
-          .recordRun(of: configuration.stage, isChosenPublic: host.rights.isChosenPublic, reporter)
-      }
+      if let host { options.save(in: host.directory, isPrivate: isPrivate, reporter) }
       ready()
       Messages.goOnUnread()
     }
@@ -88,7 +95,6 @@ extension NodeConfiguration {
       configuration.defaults.consistency = consistency
     }
     configuration.programs = { StorePrograms(of: $0, isOfNode: true) }
-    configuration.problems = { LostProtections(of: $0, directory: $1).problems }
     return configuration
   }
 }

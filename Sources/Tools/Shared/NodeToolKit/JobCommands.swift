@@ -15,8 +15,8 @@ struct JobCommands: ScheduledJobs {
   private let program = System.sibling("registry-admin") ?? "registry-admin"
 
   /// Nil if the options ask for no job.
-  init?(_ options: JobOptions) {
-    guard !options.given.isEmpty else { return nil }
+  init?(_ options: JobSettings) {
+    guard options.folder != nil || options.historyAge != nil else { return nil }
     let secrets = options.includesSecrets ? ["--with-secrets"] : []
     folder = options.folder ?? ""
     backupTarget = options.folder.map { (Folder.absolute($0), options.includesSecrets) }

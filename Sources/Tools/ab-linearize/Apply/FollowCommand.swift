@@ -48,7 +48,7 @@ struct FollowCommand: ParsableCommand {
     help: "Accept log entries from writers that are not members, if the apply program approves them.")
   var optimistic = false
 
-  @OptionGroup var voting: VotingOptions
+  @OptionGroup var node: NodeArguments<OrderStage>
 
   func validate() throws {
     if founds, base != nil {
@@ -61,8 +61,9 @@ struct FollowCommand: ParsableCommand {
   func run() throws {
     let stage = OrderStage(command: self)
     if try stage.isMeant() { return try stage.run() }
-    if voting.changesWriteDelay {
-      Messages.warning("--write-delay is ignored: it applies only when this command runs on the database of a node")
+    let voting = try NodeSettings(node.given)
+    for name in ["--write-delay", "--without"] where node.given.has(name) {
+      Messages.warning("\(name) is ignored: it applies only when this command runs on the database of a node")
     }
     let namespace = namespace ?? Self.standardNamespace
     let termination = once ? -1 : try Signals.catchTermination()

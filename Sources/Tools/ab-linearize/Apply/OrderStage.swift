@@ -35,12 +35,14 @@ struct OrderStage {
         hint: "use \(here: "registry-admin init") to create or join a database, and rpc-call to write to it")
     }
     let reporter = Reporter(isVerbose: false, isJSON: command.options.json)
-    let daemon = try command.once ? nil : Daemon(reporter)
-    let store = try command.location.openNode()
+    // With --once, this is a command on the store, and no run of its node.
+    let given = OptionList.ofProcess.filter { $0.setting.isTaken(by: .order) }
+    let run = try RunOptions(given, stage: .order, at: command.once ? nil : command.location)
+    let daemon = try command.once ? nil : Daemon(run, reporter)
+    let store = try (run.location ?? command.location).openNode()
     let program = try program()
-    var configuration = try NodeConfiguration.forTool(.order)
+    var configuration = try run.settings.configuration(stage: .order)
     configuration.application = program
-    command.voting.apply(to: &configuration.driver)
     let directory = try command.location.resolve().path
     let hasPeers = NodeStage.peers.holder(directory: directory) != nil
     if daemon == nil, hasPeers { LogState.awaitConfirmation(in: try command.location.openNode(isReadOnly: true)) }
@@ -93,4 +95,8 @@ struct OrderStage {
       exit(error.toolError.status.rawValue)
     }
   }
+}
+
+extension OrderStage: NodeArgumentChoice {
+  static func includes(_ setting: NodeSetting) -> Bool { setting.isTaken(by: .order) }
 }

@@ -28,7 +28,7 @@ extension AdoptCommand {
         ])
     }
     if !isDryRun {
-      try NodeRecord(directory: path).setAside()
+      try SavedOptions(directory: path).setAside()
       try Corestore.adopt(directory: path) { try askPeersFirst($0) }
       if isForced { _ = RefusedClone(directory: path).forget() }
     }

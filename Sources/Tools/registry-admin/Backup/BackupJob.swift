@@ -17,7 +17,6 @@ extension BackupCommand {
   func run() throws {
     if discontinues {
       try Backup.discontinue(location.openNode(isReadOnly: true), directory: location.resolve().path)
-      try NodeRecord(directory: location.resolve().path).forget([Protection.backup, .backupOfSecrets].map(\.rawValue))
       return Messages.note(
         "the nodes no longer expect regular backups; they will expect them again "
           + "once a node that runs with --backup makes a new snapshot")
@@ -41,7 +40,7 @@ extension BackupCommand {
     var backup = Backup(
       store, directory: directory, hasSecrets: hasSecrets, allowsDamage: allowsDamage, MessageReporter(),
       verdict: inspector.judge)
-    backup.nodeOptions = NodeRecord(directory: directory).optionsForBackup()?.words
+    backup.nodeOptions = SavedOptions(directory: directory).forBackup?.words
     backup.isForced = isForced
     backup.programs = StorePrograms(ofStore: directory).list
     var (snapshot, written) = (SnapshotRun?.none, (file: Backup.File, path: String?)?.none)

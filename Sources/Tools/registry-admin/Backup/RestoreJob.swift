@@ -44,7 +44,7 @@ extension RestoreCommand {
       try Restored($0, options)
     }
     if !isDryRun, restored != nil {
-      NodeRecord(directory: path).recordRestore(of: reader.manifest.nodeOptions, isSameNode: resurrect)
+      SavedOptions(directory: path).noteRestore(of: reader.manifest.nodeOptions)
     }
     try report(reader.manifest, snapshot?.number, path, restored)
     if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }

@@ -18,7 +18,7 @@ extension Checkup {
       )
     ]
     findings.append(
-      System.sibling("rpc-serve") != nil || RunCommand.isOnPath("rpc-serve")
+      System.sibling("rpc-serve") != nil || Self.isOnPath("rpc-serve")
         ? .ok("programs", "rpc-serve was found")
         : .warn(
           "programs", "rpc-serve is neither in the folder of registry-admin nor on the PATH",
@@ -126,5 +126,9 @@ extension Checkup {
     return .warn(
       "secrets", "\(path) has mode \(String(mode, radix: 8)): others can read it",
       command: "chmod \(String(wanted, radix: 8)) \(SafeText.word(path))")
+  }
+
+  private static func isOnPath(_ name: String) -> Bool {
+    System.environment("PATH")?.split(separator: ":").contains { access("\($0)/\(name)", X_OK) == 0 } == true
   }
 }

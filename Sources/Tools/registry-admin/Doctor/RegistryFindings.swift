@@ -13,7 +13,7 @@ struct RegistryFindings {
     let names = report.nodes.shortNames(options)
     var verdict = verdict
     verdict.health = report.summary(names, report.rows(options))
-    return (database + waits + members + backups + privacy + protections + release + [verdict]).map { finding in
+    return (database + waits + members + backups + privacy + release + [verdict]).map { finding in
       var finding = finding
       finding.briefText = names.shortened(finding.text)
       return finding
@@ -33,8 +33,8 @@ struct RegistryFindings {
   }
 
   private var waits: [Finding] {
-    guard !report.shownWaits.isEmpty else { return [.ok(report.schema.noun, "everything is indexed and signed")] }
-    return report.shownWaits.map { wait in
+    guard !report.status.waits.isEmpty else { return [.ok(report.schema.noun, "everything is indexed and signed")] }
+    return report.status.waits.map { wait in
       Finding(
         check: report.schema.noun, result: wait.isLasting ? .warn : .ok,
         text: "waits for \(report.text(of: wait))", isNotice: true)
@@ -73,12 +73,6 @@ struct RegistryFindings {
     report.access.isUnchosen ? [.warn("privacy", KnownAccess.unchosenProblem, hint: KnownAccess.unchosenRemedy)] : []
   }
 
-  private var protections: [Finding] {
-    let texts = report.lostProtections.texts
-    // One restart brings all protections back, so only the last finding has the hint.
-    return texts.map { .warn("options", $0, hint: $0 == texts.last ? report.lostProtections.remedy : nil) }
-  }
-
   private var release: [Finding] {
     guard let difference = ReleaseCheck(report).difference else { return [] }
     return [.warn("release", difference, hint: ReleaseCheck.remedy)]
@@ -90,6 +84,6 @@ struct RegistryFindings {
     return .warn(
       "verdict", "these problems need an operator: \(reasons)",
       hint: report.isRunning
-        ? nil : "no node is running on this store: \(SavedOptions.startCommand(for: report.storage)) starts it")
+        ? nil : "no node is running on this store: \(SavedOptions(directory: report.storage).startCommand) starts it")
   }
 }

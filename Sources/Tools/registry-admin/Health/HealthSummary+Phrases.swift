@@ -48,8 +48,6 @@ extension HealthSummary {
     case .clock: return "a clock is wrong"
     case .backup: return "the backups need attention"
     case .compaction: return "compaction keeps failing"
-    case .unprotected:
-      return knowsProtections ? "a security option is no longer set" : "the saved security options are unreadable"
     case .auditLog: return "the audit log cannot be written"
     case .permissionsFile: return "a permissions file is unusable"
     case .certificate: return "the certificate needs attention"

@@ -37,8 +37,6 @@ struct HealthSummary {
   /// Whether the status has warnings, which do not fail `status --check`.
   var hasWarnings = false
   var isRunning = true
-  /// False if the record of the node's protections cannot be read.
-  var knowsProtections = true
   var standing = Standing.member
   /// The present members, and removed indexers that still vote.
   var members: [Member]

@@ -21,7 +21,7 @@ extension NodeReport {
     }
     return HealthSummary(
       problems: problems, waits: status.waits, hasWarnings: hasWarnings, isRunning: isRunning,
-      knowsProtections: lostProtections.texts.isEmpty || lostProtections.remedy != nil, standing: standing,
+      standing: standing,
       members: present, majority: base.majority, storedWrites: storedWrites)
   }
 

@@ -93,13 +93,13 @@ extension NodeReport {
 
   // MARK: Rows
 
-  /// What fails `status --check`, apart from what the members' table and the rows of lost protections show.
+  /// What fails `status --check`, apart from what the members' table shows.
   private var problemRows: [StatusRows.Row] {
     var rows = StatusRows()
     if !isRunning {
-      rows.add("to start", SavedOptions.startCommand(for: storage), as: .problem)
+      rows.add("to start", SavedOptions(directory: storage).startCommand, as: .problem)
     }
-    for problem in status.problems where ![.silent, .unprotected].contains(problem.knownReason) {
+    for problem in status.problems where problem.knownReason != .silent {
       rows.add("problem", nodes.beside(problem.aimed(from: keys.local).sentence), as: .problem)
     }
     return rows.all

@@ -180,11 +180,8 @@ extension NodeReport {
   /// The brief form takes the problems from ``problems`` instead, as whole sentences.
   private func addWaits(to rows: inout StatusRows) {
     for problem in status.memberProblems { rows.add("problem", text(of: problem), as: .detail) }
-    let loss: StatusRows.Kind = lostProtections.problems.isEmpty ? .warning : .problem
-    for text in lostProtections.texts { rows.add("unprotected", SafeText.line(text), as: loss) }
-    if let remedy = lostProtections.remedy { rows.add("to fix", SafeText.line(advise(remedy)), as: loss) }
     if status.waits.isEmpty { rows.add("waits for", status.waitsText, as: .detail) }
-    for wait in shownWaits { rows.add("waits for", text(of: wait), as: Self.kind(of: wait)) }
+    for wait in status.waits { rows.add("waits for", text(of: wait), as: Self.kind(of: wait)) }
   }
 
   private static func kind(of wait: NodeWait) -> StatusRows.Kind {

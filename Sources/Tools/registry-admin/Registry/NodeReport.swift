@@ -34,7 +34,6 @@ struct NodeReport {
   /// The members that a private node does not know by their server keys; empty in a public database.
   let unadmitted: [(writer: Fixed32, guess: Fixed32?)]
   let answer: LiveStatus.Answer
-  let lostProtections: LostProtections
   /// The members of a private database that ignore that setting.
   let openDoors: [Fixed32]
 
@@ -59,10 +58,9 @@ struct NodeReport {
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     (schema, access) = (try KnownSchema(node), try KnownAccess(node))
-    lostProtections = LostProtections(of: node, directory: directory)
     let others =
       NodeWait.ofStore(in: directory) + [answer.silence(processID: holder)].compactMap(\.self)
-      + NodeStage.waits(directory: directory) + lostProtections.problems
+      + NodeStage.waits(directory: directory, restart: RunRecord(directory: directory).restartCommand)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
@@ -101,11 +99,10 @@ struct NodeReport {
       .map { $0.hasPrefix("unix:") || $0.hasPrefix("http:") ? $0 : "http://" + $0 }
   }
 
-  /// Addresses from the command line of the node. Its status has no Unix sockets, and in stages no HTTP address.
+  /// Addresses from the options of the node. Its status has no Unix sockets, and in stages no HTTP address.
   private func values(of option: String, in stage: NodeStage) -> [String] {
-    guard let process = isStaged ? stages.first(where: { $0.stage == stage })?.processID : processID,
-      let list = try? OptionList(commandLine: ProcessArguments.of(process))
-    else { return [] }
+    guard let process = isStaged ? stages.first(where: { $0.stage == stage })?.processID : processID else { return [] }
+    let list = RunRecord(directory: storage).options(ofProcess: process, stage: isStaged ? stage : nil)
     return list[option].options.compactMap(\.value).map { text in
       guard case .unix(let path)? = TransportAddress(text), !text.hasPrefix("http:") else { return text.withHost }
       return "unix:" + (path.hasPrefix("/") ? path : Folder.resolved("/proc/\(process)/cwd/" + path) ?? path)
@@ -115,9 +112,6 @@ struct NodeReport {
   var refusedPeers: [RefusedPeer] { access.isPublic ? [] : status.live?.refusedPeers ?? [] }
 
   var system: AutobaseStatus.View? { base.views.last }
-
-  /// What the node waits for, without the lost protections, which have rows of their own.
-  var shownWaits: [NodeWait] { status.waits.filter { $0.knownReason != .unprotected } }
 
   /// The node's verdict, and the one problem that it cannot report itself.
   var problems: [NodeWait] {
@@ -180,7 +174,6 @@ struct NodeReport {
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })
     object["problems"] = .array(problems.map { $0.problemJSON(options.text) })
-    object["lostProtections"] = lostProtections.json
     status.addStopVerdict(on: keys.local, to: &object)
     return .object(object)
   }

@@ -18,11 +18,7 @@ struct StartCommand: ParsableCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Option(
-    name: .customLong("without"), parsing: .unconditionalSingleValue,
-    help: ArgumentHelp("Drop this saved option, such as backup; repeatable.", valueName: "option"),
-    transform: SavedOptions.name)
-  var dropped: [String] = []
+  @OptionGroup var removal: OptionRemoval
 
   @Option(help: ArgumentHelp("How long to wait for the node at most (default: 60s).", valueName: "time"))
   var wait: DurationArgument?
@@ -42,7 +38,7 @@ struct StartCommand: ParsableCommand {
   func run() throws {
     let directory = Folder.absolute(try location.resolve().path)
     let time = DurationArgument(milliseconds: try Settings.timeoutMilliseconds(wait, default: 60_000))
-    try SavedOptions.refuseAsRoot(in: directory)
+    try SavedOptions(directory: directory).refuseAsRoot()
     var patience = WaitDeadline(directory: directory, milliseconds: time.milliseconds)
     let (command, node, isNew, wasRunning) = try launch(in: directory, &patience)
 
@@ -73,10 +69,10 @@ struct StartCommand: ParsableCommand {
     after?.access.warnIfUnchosen()
   }
 
-  private typealias Launch = (command: RunCommand, node: BackgroundNode, isNew: Bool, wasRunning: Bool)
+  private typealias Started = (command: Launch, node: BackgroundNode, isNew: Bool, wasRunning: Bool)
 
   /// Sets the store up and starts its node, unless the node is running.
-  private func launch(in directory: String, _ patience: inout WaitDeadline) throws -> Launch {
+  private func launch(in directory: String, _ patience: inout WaitDeadline) throws -> Started {
     let attempt = try StartAttempt(StoreLocation.parse(["--store", directory]), directory: directory, &patience)
     // The attempt holds the lock until the node serves.
     defer { withExtendedLifetime(attempt) {} }
@@ -86,13 +82,15 @@ struct StartCommand: ParsableCommand {
     }
   }
 
-  private func launch(in directory: String, _ attempt: StartAttempt, _ patience: inout WaitDeadline) throws -> Launch {
-    let record = NodeRecord(directory: directory)
+  private func launch(in directory: String, _ attempt: StartAttempt, _ patience: inout WaitDeadline) throws -> Started {
+    let place = try StoreLocation.parse(["--store", directory])
     let hadDatabase = try location.hasDatabase()
     // An earlier start may have set the store up, and then failed.
-    let isNew = !hadDatabase || record.isCreation
-    let given = try OptionList(words: words + (location.sync.map { ["--sync", $0.rawValue] } ?? []))
-    let saved = try SavedOptions(record, given: given, dropped: dropped, hasDatabase: hadDatabase)
+    let isNew = !hadDatabase || FirstRun.created.isNoted(in: directory)
+    let given = try OptionList(words: words, at: location, without: removal.names)
+    let old = try SavedOptions(directory: directory).read()
+    given.warnOfNeedlessWithout(given: old)
+    let saved = try OptionChange(given, of: old, at: place)
     if let process = try runningNode(in: directory, hasDatabase: hadDatabase, &patience) {
       try saved.requireSame(as: process)
     } else {
@@ -103,13 +101,11 @@ struct StartCommand: ParsableCommand {
     // The node must not depend on the working directory, or keep its disk from being unmounted.
     if let file = System.environment("HYPERTOOLS_CONFIG") { setenv("HYPERTOOLS_CONFIG", Folder.absolute(file), 1) }
     guard chdir("/") == 0 else { throw ToolError.system("cannot change the working directory to /", errno) }
-    let runWords = ["--store", directory] + saved.all.words
-    let command = try saved.explainingErrors { try RunCommand.checked(runWords, starts: true) }
+    let command = try Launch(saved.run, at: place, OutputOptions.parse([]), starts: true)
     let waitsForCluster = !hadDatabase && command.founding.cluster.isGiven
     attempt.isJoining = command.founding.isInvited
     if waitsForCluster {
-      let option = RunCommand.optionForStrangers(among: command.serverOptions)
-      try command.founding.checkCreation(in: attempt.openStore(), forNodeWith: option)
+      try command.founding.checkCreation(in: attempt.openStore(), forNodeWith: command.optionForStrangers())
     } else {
       try command.setUp(for: .start, in: attempt)
     }
@@ -119,13 +115,15 @@ struct StartCommand: ParsableCommand {
       let key = NodeRole(in: command.location)?.serverKey ?? ""
       return (command, BackgroundNode(running: running, directory: directory, serverKey: key), isNew, true)
     }
-    if !waitsForCluster { command.warnOfLosses(except: saved.changedNames) }
-    if !hadDatabase, !waitsForCluster { record.recordCreation() }
-    let arguments = try waitsForCluster ? ["registry-admin", "run"] + runWords : command.serverArguments()
-    let awaitsDHT = command.listen.contains { $0.address == .dht }
+    if !hadDatabase, !waitsForCluster { FirstRun.created.note(in: directory) }
+    // The command line has all options, since the store may be unable to save them.
+    let all = saved.run.options.filter { !waitsForCluster || $0.canBeSaved }
+    let arguments =
+      try waitsForCluster ? ["registry-admin", "run", "--store", directory] + all.words : command.serverArguments(all)
+    let awaitsDHT = saved.run.settings.listen.contains { $0.address == .dht }
     try attempt.willLaunch()
     let node = try saved.saving {
-      try saved.explainingErrors {
+      try saved.run.explaining {
         try BackgroundNode(starting: arguments, directory: directory, awaitsDHT: awaitsDHT, &patience)
       }
     }

@@ -17,7 +17,7 @@ extension NodeStatus {
     case foreignPeer = "foreign-peer"
     case otherCluster = "other-cluster"
     case clusterSecret = "cluster-secret"
-    case clone, clock, indirect, unprotected
+    case clone, clock, indirect
     case notAdmitted = "not-admitted"
     case oldRelease = "old-release"
     case diverged, replay, stalled, download, parted
@@ -50,7 +50,7 @@ extension NodeStatus {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged, .joining:
         .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .oldRelease,
-        .stalled, .noAgreement, .unprotected, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
+        .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged,
         .otherCluster, .clone, .backup, .compaction, .clock, .cannotVote, .auditLog, .permissionsFile, .wrongDatabase,
         .certificate, .conflict, .download, .parted:
         .needsOperator

@@ -48,7 +48,6 @@ package final class NodeHost: @unchecked Sendable {
   var monitor: ClusterMonitor?
   let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
-  private let problems: @Sendable (RegistryNode, String) -> [NodeWait]
   private var lock: NodeLock?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
@@ -86,7 +85,6 @@ package final class NodeHost: @unchecked Sendable {
     let (stage, settings) = (configuration.stage, configuration.driver)
     (self.directory, self.stage, registryKey) = (directory, stage, key)
     hasApplication = configuration.application != nil
-    problems = configuration.problems
     (sharesDrives, rights, programs) = (settings.sharesDrives, configuration.rights, configuration.programs)
     lock = try stage == nil ? NodeLock(directory: directory) : nil
     store.tendReserve()
@@ -348,7 +346,7 @@ package final class NodeHost: @unchecked Sendable {
   package func status() throws -> NodeStatus {
     assertOnThread()
     let now = loop?.now ?? 0
-    var others = NodeWait.ofStore(in: directory) + problems(node, directory)
+    var others = NodeWait.ofStore(in: directory)
     if stage != nil { others += NodeStage.waits(directory: directory) }
     guard hasPeers else {
       let answer = askPeerStage()

@@ -11,9 +11,11 @@ public struct DHTOptions: ParsableArguments {
       "The DHT in which peers find each other: \"public\", \"none\", or the "
         + "HOST:PORT of DHT nodes (default: $HYPERTOOLS_DHT, else none).",
       valueName: "nodes"))
-  var choice: DHTChoice?
+  package var choice: DHTChoice?
 
   public init() {}
+
+  package init(choice: DHTChoice?) { self.choice = choice }
 
   package var isOnCommandLine: Bool { choice != nil }
 

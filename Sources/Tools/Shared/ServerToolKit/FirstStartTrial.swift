@@ -1,6 +1,7 @@
 import Corestore
 import Glibc
 import HypercoreCrypto
+import NodeServer
 import ProtomuxRPC
 import RegistryNode
 import ToolKit

@@ -1,11 +1,11 @@
 import ArgumentParser
 
 /// The argument `METHOD=COMMAND`.
-struct MethodCommand: ExpressibleByArgument, Hashable {
-  let method: String
-  let command: String
+package struct MethodCommand: ExpressibleByArgument, Hashable {
+  package let method: String
+  package let command: String
 
-  init?(argument: String) {
+  package init?(argument: String) {
     guard let sign = argument.firstIndex(of: "=") else { return nil }
     method = String(argument[..<sign])
     command = String(argument[argument.index(after: sign)...])

@@ -2,7 +2,7 @@ import ArgumentParser
 import Glibc
 
 /// Who may use a Unix socket besides its owner.
-struct SocketPermissions {
+package struct SocketPermissions {
   /// A group of this machine, by its name or number.
   struct Group: ExpressibleByArgument {
     let name: String
@@ -29,7 +29,7 @@ struct SocketPermissions {
   /// Widens the rights of a socket that so far only its owner can use.
   ///
   /// - Returns: why that failed; nil when it is done.
-  func apply(to path: String) -> String? {
+  package func apply(to path: String) -> String? {
     if let group, let number = group.number, lchown(path, uid_t.max, number) != 0 {
       let reason = errno == EPERM ? "the server's user is not in that group" : String(cString: strerror(errno))
       return "cannot change the group of the socket to \(group.name): \(reason)"
