@@ -24,7 +24,12 @@ struct StageOptionsCommand: ParsableCommand {
     let given = try OptionList(words: words)
     // While a new node waits for its cluster, `init` listens in the node's place.
     let listens = stage == "init" && given.has("--cluster")
-    let taken = given.filter { !$0.setting.takers.isDisjoint(with: takers) || listens && $0.name == "--listen" }
+    let taken = given.filter { option in
+      // An option is removed by its own stage, so the option stays if that stage fails to start.
+      let removed = option.setting.value.kind == .option ? option.value.flatMap(NodeSetting.named) : nil
+      let isOfOtherStage = removed.map { $0.isTaken(by: nil) && $0.takers.isDisjoint(with: takers) } == true
+      return !option.setting.takers.isDisjoint(with: takers) && !isOfOtherStage || listens && option.name == "--listen"
+    }
     try Output.standard().line(taken.text)
   }
 

@@ -9,14 +9,16 @@ extension RecordCollection {
     let datePaths = (key + fields).filter { $0.primitive == .date }.map(\.path)
     guard !datePaths.isEmpty else { return record }
 
-    func converted(_ value: JSON, at path: [String]) -> JSON {
+    func converted(_ value: JSON, at path: [String], isCondition: Bool = false) -> JSON {
       let isDate = datePaths.contains { $0.isExactly(path.joined(separator: ".")) }
       if isDate, let text = value.integer.flatMap(DateText.text) { return .string(text) }
       guard let object = value.object else { return value }
       let members = object.map { name, inner in
-        // A patch has words that are no fields: its sections, such as `.if`, and the actions on a date, such as `gte`.
-        let isField = !isDate && !(path.isEmpty && PatchSection(rawValue: name) != nil)
-        return (name, converted(inner, at: isField ? path + [name] : path))
+        // A patch has words that are no fields: its sections, such as `.if`, and the actions on a field, such as `gte`.
+        let section = path.isEmpty ? PatchSection(rawValue: name) : nil
+        let isAction = isDate || isCondition && !path.isEmpty
+        let next = section == nil && !isAction ? path + [name] : path
+        return (name, converted(inner, at: next, isCondition: section == .conditions || isCondition && path.isEmpty))
       }
       return .object(JSONObject(members))
     }

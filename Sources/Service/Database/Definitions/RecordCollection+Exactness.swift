@@ -1,5 +1,5 @@
 import Hyperschema
-import JSON
+package import JSON
 import SchemaJSON
 
 /// Refuses requests that would be stored as something else than they say. The answers of programs do not come here.
@@ -30,7 +30,7 @@ extension RecordCollection {
   }
 
   /// Whether a stored record has a date that a request cannot give as a number.
-  func hasOddDate(_ record: JSON) -> Bool { (try? requireExact(record, .put)) == nil }
+  package func hasOddDate(_ record: JSON) -> Bool { (try? requireExact(record, .put)) == nil }
 
   /// A record or a patch from stored values, in a form that nodes take as a request.
   func request(_ json: JSON, _ kind: Change.Kind) -> JSON {

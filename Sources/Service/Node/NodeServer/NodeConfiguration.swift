@@ -26,6 +26,8 @@ package struct NodeConfiguration {
   /// The addresses to advertise to other members in place of ``addresses``.
   package var advertised: [String] = []
   package var peers: [PeerAddress] = []
+  /// Those of ``peers`` that nobody has named for a private database, and that the node lets in only while it is public.
+  package var publicPeers: Set<PeerAddress> = []
   package var cluster: NamedCluster?
   /// The `--dht` value to put into invitations; empty without a DHT. The node itself uses `TransportLoop.dht`.
   package var dht = ""

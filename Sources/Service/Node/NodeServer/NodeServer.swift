@@ -79,7 +79,8 @@ package final class NodeServer: @unchecked Sendable {
     keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: configuration.peers, settings: dialing, backoff: .scaled) {
       reporter.peer($0)
     }
-    let vouched = Set(configuration.peers.map(\.publicKey) + [host?.joined?.server].compactMap(\.self))
+    let named = Set(configuration.peers).subtracting(configuration.publicPeers)
+    let vouched = Set(named.map(\.publicKey) + [host?.joined?.server].compactMap(\.self))
     loop.execute { [keeper, cluster = configuration.cluster] in
       host?.peers = keeper
       host?.gate.vouched = vouched

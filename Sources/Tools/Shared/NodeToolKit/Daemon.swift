@@ -31,6 +31,7 @@ package struct Daemon {
     if !inherited.isEmpty {
       reporter.notice("using the saved options \(inherited.textWithoutCommands)", event: "options")
     }
+    if run.stage == nil { try run.warnIfCopy(reporter) }
     options = run
     self.reporter = reporter
     termination = try Signals.catchTermination()
@@ -65,6 +66,8 @@ package struct Daemon {
     if dht.nodes.isChosen { try loop.serve(in: dht.nodes, port: dht.port) }
     var configuration = configuration
     configuration.dht = dht.nodes.argument
+    configuration.publicPeers = Set(
+      try NodeSettings(options.inherited.filter { $0.term == .whilePublic }).peers.map(\.peer))
     let server = try NodeServer(host, extra: extra, keyPair: keyPair, configuration, reporter, on: loop) {
       try sideServer?(loop)
     }

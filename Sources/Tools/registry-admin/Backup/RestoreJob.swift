@@ -44,7 +44,7 @@ extension RestoreCommand {
       try Restored($0, options)
     }
     if !isDryRun, restored != nil {
-      SavedOptions(directory: path).noteRestore(of: reader.manifest.nodeOptions)
+      try SavedOptions(directory: path).noteCopy(of: reader.manifest.nodeOptions)
     }
     try report(reader.manifest, snapshot?.number, path, restored)
     if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }

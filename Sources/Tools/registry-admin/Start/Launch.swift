@@ -47,9 +47,7 @@ struct Launch {
       location: location, options: output, founding: founding, listen: run.settings.listen,
       optionForStrangers: try optionForStrangers(), purpose: purpose, attempt: attempt)
     try setup.perform()
-    guard let text = SavedOptions(directory: try location.resolve().path).warningForCopy(runningWith: run.options)
-    else { return }
-    Reporter(isVerbose: false, isJSON: output.json).warning(text, event: "options")
+    try run.warnIfCopy(Reporter(isVerbose: false, isJSON: output.json))
   }
 
   /// The command line of the server, which reads the saved options itself.

@@ -50,7 +50,7 @@ struct OptionChange {
 
   /// A `start` without any option is more likely in the wrong folder than meant.
   func requireAny() throws(ToolError) {
-    guard old == nil, run.options.filter(\.canBeSaved).isEmpty else { return }
+    guard old?.isEmpty != true, run.options.filter(\.canBeSaved).isEmpty else { return }
     throw ToolError(
       .usage, "the node needs options to start, but none were given, and none are saved in \(store.directory)",
       hints: (hasDatabase

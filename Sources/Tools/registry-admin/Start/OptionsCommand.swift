@@ -48,7 +48,7 @@ struct OptionsCommand: ParsableCommand {
       try change.requireReadableFiles()
       _ = try Launch(change.run, at: location, options, starts: false)
       made = change
-      return change.changedNames.isEmpty ? saved : change.new
+      return saved == nil && change.new.isEmpty ? nil : change.new
     }
     made?.report()
     if made?.changedNames.isEmpty == false, NodeLock.holder(directory: store.directory) != nil {

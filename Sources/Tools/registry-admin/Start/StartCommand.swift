@@ -112,6 +112,8 @@ struct StartCommand: ParsableCommand {
 
     if let running = try runningNode(in: directory, hasDatabase: !waitsForCluster, &patience) {
       try saved.requireSame(as: running)
+      // The node may have a given option for this run only.
+      if !given.isEmpty { try saved.saving {} }
       let key = NodeRole(in: command.location)?.serverKey ?? ""
       return (command, BackgroundNode(running: running, directory: directory, serverKey: key), isNew, true)
     }

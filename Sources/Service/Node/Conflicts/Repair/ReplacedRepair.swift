@@ -79,7 +79,7 @@ struct ReplacedRepair {
         restored.append(path)
       }
       // A field that has the lost change may owe it to an earlier request, which the order can still refuse.
-      for name in request[field] == .none ? [field] : fieldsGuarding(sumIn: field) {
+      for name in request[field] == .none ? [field] : fieldsGuarding(sumIn: field, of: now) {
         request.put(now[name] ?? .null, at: [PatchSection.conditions.rawValue, name, "eq"])
       }
     }
@@ -103,11 +103,12 @@ struct ReplacedRepair {
 
   /// The fields that must be as planned when a sum is added, since a further site may deliver a put that carries the sum.
   /// Such a put changes the sum's field. While callers keep adding to that field, only the rest of the record can show the put.
-  private func fieldsGuarding(sumIn field: String) -> [String] {
+  private func fieldsGuarding(sumIn field: String, of record: JSON) -> [String] {
     func isBusy(_ name: String) -> Bool { history.busyPaths.contains { $0.first == ExactText(name) } }
     guard isBusy(field) else { return [field] }
     return collection.memberNames.filter { name in
-      !isBusy(name) && !collection.key.contains { $0.path.isExactly(name) }
+      let isKey = collection.key.contains { $0.path.isExactly(name) }
+      return !isBusy(name) && !isKey && !collection.hasOddDate(.object(JSONObject([(name, record[name] ?? .null)])))
     }
   }
 

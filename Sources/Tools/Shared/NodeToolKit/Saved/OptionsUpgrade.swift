@@ -7,7 +7,7 @@ import ToolKit
 /// The saved options of a store on which a release before 0.7.0 has run.
 ///
 /// Those releases used the saved options only on request, and kept the options of the last run and the protections in further
-/// files. Now that every launcher reads the saved options, an option that lay unused must not open the node.
+/// files. Now that every launcher reads the saved options, an option that lay unused must not open the node, or delete data.
 struct OptionsUpgrade {
   /// The saved options for this release.
   private(set) var saved: OptionList?
@@ -30,16 +30,23 @@ struct OptionsUpgrade {
     isNeeded = (lastRunFiles + [protectionsFile]).contains(where: \.exists)
     guard isNeeded else { return }
     // A file that cannot be read shows no use of the saved options, and gives no protection.
-    let last = lastRunFiles.compactMap { try? $0.read(isStrict: false) }.reduce(OptionList()) { $0.updated(with: $1) }
-      .withUnits
+    // A run in one process has removed the files of the stages, but a run in stages has left the file of that process.
+    let ofStages = lastRunFiles.dropFirst().filter(\.exists)
+    let last = (ofStages.isEmpty ? lastRunFiles : ofStages).compactMap { try? $0.read(isStrict: false) }.reduce(
+      OptionList()
+    ) { $0.updated(with: $1) }
+    .withUnits
     let remembered = (try? protectionsFile.read(isStrict: false))?.withUnits ?? last
 
     var kept = old ?? OptionList()
-    let isPartial = lastRunFiles[0].begins(with: "The addresses and protections of the node's last run.")
+    let isPartial =
+      ofStages.isEmpty && lastRunFiles[0].begins(with: "The addresses and protections of the node's last run.")
     if Self.wasIgnored(kept, by: last, isComplete: !isPartial), !Self.isNew(directory) {
       dropped = kept.filter { option in
         let opens = option.effect == .opens || option.effect == .opensIfPrivate
-        return opens || option.effect == .locates && !last.options.contains(option)
+        // A time for the trash is among the remembered protections only if it is long.
+        let changesNode = option.effect == .locates || option.effect == .deletes || option.name == "--trash"
+        return opens || changesNode && !last.options.contains(option) && !remembered.options.contains(option)
       }
       kept = kept.dropping(dropped.names)
     }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import NodeServer
+package import NodeServer
 package import RegistryNode
 import StoreToolKit
 package import ToolKit
@@ -65,6 +65,15 @@ package struct RunOptions {
     try SavedOptions(directory: location.resolve().path).refuseAsRoot()
   }
 
+  /// Says once what the first run of a restored or adopted store lacks.
+  package func warnIfCopy(_ reporter: Reporter) throws {
+    guard let directory = try location?.resolve().path, FirstRun.copied.isNoted(in: directory) else { return }
+    if let text = SavedOptions(directory: directory).lacks(ofCopyWith: options) {
+      reporter.warning(text, event: "options")
+    }
+    FirstRun.copied.end(in: directory)
+  }
+
   /// Saves and records the options of this process, which has begun to serve. So a start that fails changes nothing.
   ///
   /// A failure is only reported, since a node must also start on a full disk.
@@ -99,7 +108,7 @@ package struct RunOptions {
       try RunRecord(directory: directory).write(
         inherited.updated(with: all).withTerm(.lasting).updated(with: unsaved.withTerm(.oneRun)), of: stage)
     }
-    FirstRun.end(in: directory)
+    FirstRun.created.end(in: directory)
   }
 
   /// The options of a command line that later runs get, too.
@@ -108,8 +117,8 @@ package struct RunOptions {
     return peers.updated(
       with: own.filter { option in
         // The stage `calls` can listen, too, but the saved address is that of the stage `peers`.
-        [.plain, .locates, .protects].contains(option.effect) && option.setting.isTaken(by: stage)
-          && !option.namesDescriptor
+        [.plain, .locates, .protects, .deletes].contains(option.effect) && option.setting.isTaken(by: stage)
+          && option.canBeSaved
       })
   }
 }

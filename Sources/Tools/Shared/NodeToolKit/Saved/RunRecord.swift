@@ -36,8 +36,13 @@ package struct RunRecord {
     if file(of: stage).begins(with: Self.comment(process)), let own = options(of: stage) {
       return own.filter { includesUnsaved || $0.term != .oneRun }
     }
-    // The process is still starting, has found the disk full, or is of an earlier release.
-    return OptionList(among: ProcessArguments.of(process)).withUnits
+    // The process is still starting, or has found the disk full. Saved options that cannot be read would have ended it.
+    let saved = (try? SavedOptions(directory: directory).read()) ?? OptionList()
+    let given = OptionList(among: ProcessArguments.of(process)).withUnits
+    let inherited = saved.dropping(given.droppedNames).filter { $0.setting.isTaken(by: stage) }
+    let all = inherited.updated(with: given.filter { includesUnsaved || $0.effect != .opens || saved.has($0.name) })
+    let idle = all.idle
+    return all.filter { !idle.has($0.name) }
   }
 
   /// The command that brings a stage back as it ran. Only the store's owner may see it, since it can hold secrets.

@@ -21,7 +21,7 @@ package struct SavedOptions: Sendable {
   package func read() throws(ToolError) -> OptionList? { try upgrade().saved }
 
   private func upgrade() throws(ToolError) -> OptionsUpgrade {
-    let list = try file.read()
+    let list = try file.read()?.filter { $0.term != .oneRun }
     if let option = list?.options.first(where: { !$0.canBeSaved }) {
       throw ToolError(
         .usage,
@@ -38,7 +38,8 @@ package struct SavedOptions: Sendable {
     try OptionFile.whileLocked(in: directory) {
       let upgrade = try upgrade()
       let new = try change(upgrade.saved)
-      guard new != upgrade.saved || upgrade.isNeeded else { return }
+      let isSame = new == upgrade.saved && new?.options.map(\.term) == upgrade.saved?.options.map(\.term)
+      guard !isSame || upgrade.isNeeded else { return }
       if let new { try file.write(new, comment: Self.comment) } else { file.remove() }
       upgrade.finish(warn: warn)
     }
@@ -69,27 +70,34 @@ package struct SavedOptions: Sendable {
 
   /// Keeps an adopted copy from starting with the addresses, the peers and the folders of its original.
   package func setAside() throws(ToolError) {
-    let hadOptions = rename(path, original.path) == 0
-    guard hadOptions || errno == ENOENT else { throw .system("cannot rename \(path)", errno) }
+    // A damaged file is only renamed.
+    let saved = try? read()
+    let unsaved =
+      RunRecord(directory: directory).lastRun?.filter { $0.term == .oneRun && $0.canBeSaved } ?? OptionList()
+    guard rename(path, original.path) == 0 || errno == ENOENT else { throw .system("cannot rename \(path)", errno) }
     OptionsUpgrade.removeEarlierFiles(in: directory)
     RunRecord(directory: directory).forget()
-    if hadOptions { FirstRun.copied.note(in: directory) }
+    let all = OptionList((saved?.options ?? []) + unsaved.options)
+    if !all.isEmpty { try noteCopy(of: all) }
   }
 
-  /// Gives a restored store the options of its backup as those of its original.
-  package func noteRestore(of options: OptionList?) {
-    // Without this file, the first start only lacks a remark.
-    if let options { try? original.write(options, comment: "The options of the node that made the backup.") }
+  /// Notes the options of a copy's original. The copy saves only the option that keeps it closed.
+  ///
+  /// - Parameter options: nil if a backup has none.
+  package func noteCopy(of options: OptionList?) throws(ToolError) {
     FirstRun.copied.note(in: directory)
+    guard let options else { return }
+    try original.write(options, comment: "The options of the node of which this store is a copy.")
+    let closing = options.filter { $0.effect == .protects && $0.setting.valueThatOpens != nil }
+    if !closing.isEmpty { try file.write(closing.withTerm(.lasting), comment: Self.comment) }
   }
 
   package var hintsForCopy: [String] {
     original.exists ? ["this store is a copy; the options of the original store are in \(original.path)"] : []
   }
 
-  /// What the first run of a copy may lack; nil for any other run.
-  package func warningForCopy(runningWith present: OptionList) -> String? {
-    guard FirstRun.copied.isNoted(in: directory) else { return nil }
+  /// A sentence about the protections and permissions of its original that a copy lacks; nil if there are none.
+  func lacks(ofCopyWith present: OptionList) -> String? {
     guard let old = try? original.read(isStrict: false) else {
       let lacking = ["--rights", "--write-log", "--backup"].filter { !present.has($0) }
       let text =
@@ -111,24 +119,4 @@ extension OptionList {
     let kept = filter { $0.canBeSaved && !$0.isCommand && $0.effect != .setsUp }
     return kept.isEmpty ? nil : kept
   }
-}
-
-/// What a launcher should know about a store whose node has not served yet. An empty file in the store says so.
-package enum FirstRun: String, CaseIterable {
-  /// A `start` has created the database, and may have failed afterwards.
-  case created
-  /// The store is restored or adopted.
-  case copied
-
-  private func path(in directory: String) -> String { directory + "/node." + rawValue }
-
-  /// Without the file, the next start only lacks a remark, so a failure does not matter.
-  package func note(in directory: String) {
-    close(open(path(in: directory), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600))
-    StoreOwner.handOver(path(in: directory))
-  }
-
-  package func isNoted(in directory: String) -> Bool { access(path(in: directory), F_OK) == 0 }
-
-  static func end(in directory: String) { for mark in allCases { unlink(mark.path(in: directory)) } }
 }

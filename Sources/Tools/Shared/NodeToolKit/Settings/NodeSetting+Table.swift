@@ -77,7 +77,7 @@ extension NodeSetting {
 
   private static let files = [
     Row(
-      "keep", .one("size", \.keptSize, parse: SizeArgument.space), for: .peers, .plain, needs: ["drives"],
+      "keep", .one("size", \.keptSize, parse: SizeArgument.space), for: .peers, .deletes, needs: ["drives"],
       help: "With --drives: the disk space for model files, such as 200G. The node exceeds this limit "
         + "if a version would otherwise have too few replicas for a majority."),
     Row(
@@ -96,13 +96,13 @@ extension NodeSetting {
       "backup-secrets", .flag(\.jobs.includesSecrets), for: .peers, .opens, needs: ["backup"],
       help: "With --backup: include the node's secret keys."),
     Row(
-      "keep-backups", .one("age", \.jobs.backupAge, parse: DurationArgument.age), for: .peers, .plain,
+      "keep-backups", .one("age", \.jobs.backupAge, parse: DurationArgument.age), for: .peers, .deletes,
       needs: ["backup"], help: "With --backup: delete snapshots older than this, such as 30d."),
     Row(
-      "keep-history", .one("age", \.jobs.historyAge, parse: DurationArgument.age), for: .peers, .plain,
+      "keep-history", .one("age", \.jobs.historyAge, parse: DurationArgument.age), for: .peers, .deletes,
       needsStore: true, help: "Delete history older than this, such as 30d, from this node's store."),
     Row(
-      "drop-hashes", .flag(\.jobs.dropsHashes), for: .peers, .plain, needs: ["keep-history"],
+      "drop-hashes", .flag(\.jobs.dropsHashes), for: .peers, .deletes, needs: ["keep-history"],
       help: "With --keep-history: free more space by also deleting the hashes that verify the deleted history."),
   ]
 

@@ -40,6 +40,8 @@ package struct NodeSetting: Sendable {
     case locates
     /// Without the option, the node would keep serving, and nobody would notice the harm.
     case protects
+    /// The option makes the node delete history, backups or files.
+    case deletes
     /// The option lets somebody in, so it must end when it is deleted from a command line.
     case opens
     /// The option locates a peer, which a private database then also lets in.

@@ -18,7 +18,7 @@ package struct OptionList: Equatable, Sendable {
     /// Whether the value holds a shell command, which may have a secret in it.
     package var isCommand: Bool { [.command, .method].contains(setting.value.kind) }
     /// Whether `node.options` may have the option.
-    package var canBeSaved: Bool { effect != .ofRun && effect != .ofProcess }
+    package var canBeSaved: Bool { effect != .ofRun && effect != .ofProcess && !namesDescriptor }
 
     /// The option as it is typed in a shell.
     package var description: String {
