@@ -25,7 +25,15 @@ package struct RunRecord {
 
   /// The options with which the node runs, or has last run; nil if none are recorded.
   package var lastRun: OptionList? {
-    let lists = Self.stages.reversed().compactMap(options)
+    // A node's first backup can begin before the node has written its record.
+    let isStaged = NodeStage.allCases.contains { $0.holder(directory: directory) != nil }
+    let lists = Self.stages.reversed().compactMap { stage in
+      let process =
+        stage.map { $0.holder(directory: directory) } ?? (isStaged ? nil : NodeLock.holder(directory: directory))
+      guard let process else { return options(of: stage) }
+      return options(ofProcess: process, stage: stage).filter { $0.effect != .ofProcess && $0.effect != .setsUp }
+        .absolute
+    }
     return lists.isEmpty ? nil : lists.reduce(OptionList()) { $0.updated(with: $1) }
   }
 

@@ -66,7 +66,7 @@ package struct OptionList: Equatable, Sendable {
 
   package mutating func append(_ name: String, _ value: String?) throws {
     guard let setting = NodeSetting.named(name) else {
-      let near = Spelling.nearest(to: name, in: NodeSetting.all.map(\.name))
+      let near = Spelling.nearest(to: name, in: NodeSetting.all.flatMap { [$0.name] + $0.aliases })
       throw ValidationError("unknown option '\(name)'" + (near.map { ". Did you mean '\($0)'?" } ?? ""))
     }
     guard (value == nil) == (setting.value.kind == .flag) else {
